@@ -24,6 +24,13 @@ import { hasMarks, hider, revealed, SIGNATURE, type PrivateValues } from './priv
 export type Privacy = (typeof PRIVACIES)[number];
 const PRIVACIES = ['public', 'private', 'marked'] as const;
 
+/** What one process knows, as JSON for another. */
+export interface Knowledge {
+  readonly values: readonly (readonly [name: string, value: string, privacy: Privacy])[];
+  readonly published: readonly (readonly [place: string, text: string])[];
+}
+
+const URL_PASSWORD = /^[\w+]+:\/\/[^:/\s]*:([^/\s]+)@/;
 /** A word, a short number, an IP address, or a URL that has only a host. */
 const ORDINARY =
   /^(?:.{0,3}|[A-Za-z][a-z]{0,10}|[A-Z]{0,11}|\d{1,5}|\d{1,3}(?:\.\d{1,3}){1,3}|\w+:\/\/[\w.-]+(?::\d+)?\/?)$/;
@@ -52,7 +59,25 @@ export class KnownValues implements Filter {
       this.#hasPrivate ||= privacy !== 'public';
       for (const token of this.#cutTokens.keys()) this.#cutTokens.set(token, undefined);
       this.#hide = undefined;
+      // A report may shorten the URL, and an error may have only its password.
+      const [, password] = URL_PASSWORD.exec(value) ?? [];
+      if (password !== undefined)
+        this.add([[`${name}~password`, password]], privacy === 'public' ? privacy : 'private');
     }
+  }
+
+  knowledge(): Knowledge {
+    return {
+      values: [...this.#byName].flatMap(([name, known]) =>
+        [...known].map((each) => [name, ...each] as const),
+      ),
+      published: [...this.#published],
+    };
+  }
+
+  learn({ values, published }: Knowledge): void {
+    for (const [name, value, privacy] of values) this.add([[name, value]], privacy);
+    for (const [place, text] of published) this.publish(place, text);
   }
 
   /** Notes a text that is committed with the project, such as its code. A value in it is no secret. */

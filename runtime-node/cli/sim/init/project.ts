@@ -10,6 +10,7 @@ import { findEntry, type Entry } from './entry.js';
 import { isIgnored } from './own-files.js';
 import { notInstalled, type Fields } from './packages.js';
 import { COMPOSE, readCompose, type Compose } from './compose.js';
+import { KNOWN_VALUES } from '../../../simulator/requests/known-values.js';
 import { envVariables, type Variables } from './saved-variables.js';
 
 export interface Project {
@@ -64,7 +65,7 @@ export function readProject(folder: string, givenEntry?: string): Project {
   const ofStages = namesIn(folder, /^\.env\.|.\.env$/).filter((name) => !EXAMPLE.test(name));
   const ownFiles = ['.env', '.env.local', ...entry.start.envFiles];
   const ownTexts = ownFiles.map((name) => textIn(folder, name));
-  return {
+  const project: Project = {
     folder,
     manifest,
     tool: packageManagerOf(folder),
@@ -83,6 +84,14 @@ export function readProject(folder: string, givenEntry?: string): Project {
     examples: { ...compose.variables, ...envVariables(texts(EXAMPLE, '.')) },
     uninstalled: notInstalled(folder, manifest),
   };
+  // `init` prints the words of the service and of its build, also if no trial gets to its end.
+  for (const text of ownTexts) KNOWN_VALUES.add(Object.entries(envVariables([text])), 'private');
+  const { code, settings, composeText, examples } = project;
+  KNOWN_VALUES.publish(
+    `the project ${folder}`,
+    [folder, JSON.stringify(manifest), code, settings, composeText, ...Object.values(examples)].join('\n'),
+  );
+  return project;
 }
 
 /** @throws Error with the remedy. */

@@ -127,3 +127,31 @@ it('an export warns of a .env whose values are not hidden', async () => {
 
   expect(warnings.join()).toMatch(/reads the real file config\/\.env.*before you share it/);
 });
+
+it.each([
+  ['its .env', '.env', 'node --env-file=.env server.mjs', []],
+  ['its .env, in JSON', '.env', 'node --env-file=.env server.mjs', ['--json']],
+  ['a file that only the trial knows', '.env.staging', 'node server.mjs', []],
+])('init hides what a failing service prints of %s', (_, file, start, flags) => {
+  const cwd = writeProject({
+    [file]: `API_KEY=${OF_FILE}\nSTORE=mysql://ann:w0.rd!x9@db.example.com/shop`,
+    'package.json': JSON.stringify({ type: 'module', scripts: { start } }),
+    'server.mjs': `process.loadEnvFile('${file}');
+      const { API_KEY, STORE } = process.env;
+      throw new Error(['bad key', API_KEY, STORE, STORE.slice(0, 25)].join(' '));`,
+  });
+
+  const { stdout, stderr } = spawnSync(
+    process.execPath,
+    [join(ROOT, 'dist/runtime-node/cli/main.js'), 'init', '--no-record', ...flags],
+    { cwd, encoding: 'utf8' },
+  );
+
+  const written = readdirSync(cwd).flatMap((name) =>
+    name.startsWith('wavetank.') ? readFileSync(join(cwd, name), 'utf8') : [],
+  );
+  const all = [stdout, stderr, ...written].join();
+  expect(stdout).toContain('bad key <private:API_KEY> <private:STORE>');
+  expect(leaksIn(all)).toEqual([]);
+  expect(all).not.toContain('w0.rd!x9');
+});

@@ -5,6 +5,7 @@
 
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { KNOWN_VALUES, type Knowledge } from '../../../../simulator/requests/known-values.js';
 import type { Guess } from '../guess.js';
 import { NO_EVIDENCE, type Evidence } from './evidence.js';
 import type { ReplayPlan } from './replay.js';
@@ -45,7 +46,10 @@ export class Attempts {
         LIMIT_MINUTES * 60_000,
         `the run was stopped after ${LIMIT_MINUTES} minutes`,
       );
-      child.on('message', finish);
+      child.on('message', ([evidence, knowledge]: [Evidence, Knowledge]) => {
+        KNOWN_VALUES.learn(knowledge);
+        finish(evidence);
+      });
       child.on('error', ({ message }) => giveUp(`the simulator cannot be started: ${message}`));
       child.on('close', (code, signal) =>
         giveUp(`the simulator has ended with ${signal ?? `exit code ${code}`}`),

@@ -1,5 +1,6 @@
-/** The process of the calm runs. For each guess, it sends back the evidence. */
+/** The process of the calm runs. For each guess, it sends back the evidence, and the private values that it may have. */
 
+import { KNOWN_VALUES } from '../../../../simulator/requests/known-values.js';
 import { tuneV8ForSweep } from '../../../../simulator/sweep/engine.js';
 import type { Guess } from '../guess.js';
 import { runCalm } from './calm-run.js';
@@ -8,5 +9,7 @@ import type { ReplayPlan } from './replay.js';
 tuneV8ForSweep(1);
 process.once('disconnect', () => process.exit());
 process.on('message', ([guess, plan]: [Guess, ReplayPlan]) => {
-  void runCalm(process.cwd(), guess, plan).then((evidence) => process.send?.(evidence));
+  void runCalm(process.cwd(), guess, plan).then((evidence) =>
+    process.send?.([evidence, KNOWN_VALUES.knowledge()]),
+  );
 });
