@@ -1,9 +1,11 @@
 /**
  * Hides private values in whatever may leave the computer, and fills them in again. `terminal.ts` does so for printed text, and
- * `output-file.ts` for files. Only the tester of services knows such values. Until it has added a filter, no text changes.
+ * `output-file.ts` for files. Only the simulator knows such values. Until it has added a filter, no text changes.
  */
 
 export interface Filter {
+  /** Sees a whole text before `hide` gets its parts, and may learn values from it. False if it knows no private value. */
+  readonly notice: (text: string) => boolean;
   /** Puts marks in place of private values. */
   readonly hide: (text: string) => string;
   /** Replaces the marks whose values it knows. */
@@ -27,7 +29,10 @@ export function addFilter(filter: Filter): void {
 
 /** JSON, and lines of JSON, stay valid: only their strings change. */
 export function hidden(text: string): string {
-  return filters().reduce((before, { hide }) => changeTexts(before, hide), text);
+  return filters().reduce(
+    (before, { notice, hide }) => (notice(before) ? changeTexts(before, hide) : before),
+    text,
+  );
 }
 
 /** The opposite of `hidden`. The mark of an unknown value stays. */
@@ -41,13 +46,16 @@ export function filledIn(text: string): string {
  * The text of a trace or a scenario, for a run of its system, which must be loaded. The marks of a scenario may stay, because the
  * system fills in those of its request file.
  *
- * @throws Error that names the variables, if the steps of a trace need one that has no value.
+ * @throws Error that names the variables, if the steps or the failure of a trace need one that has no value.
  */
 export function filledInRun(text: string): string {
   const filled = filledIn(text);
   if (!/^\s*\{"wavetank":"trace"/.test(filled)) return filled;
-  const steps = filled.slice(filled.indexOf('\n', filled.indexOf('{')));
-  const names = new Set(Array.from(steps.matchAll(MARK_NAME), ([, name]) => name));
+  const end = filled.indexOf('\n', filled.indexOf('{'));
+  const header = filled.slice(0, end);
+  const { failure } = (isJson(header) ? JSON.parse(header) : {}) as { readonly failure?: unknown };
+  const run = JSON.stringify(failure ?? null) + filled.slice(end);
+  const names = new Set(Array.from(run.matchAll(MARK_NAME), ([, name]) => name));
   if (names.size === 0) return filled;
   throw new Error(
     `it has marks in place of private values, and lacks ${[...names].join(', ')}. Set each such variable as in the recorded run, in the shell or in its .env file`,

@@ -11,6 +11,7 @@ import { validateOptions, type CheckOptions } from '../simulator/check/options.j
 import { callingFiles } from '../simulator/check/system-source.js';
 import { withStepLimit } from '../simulator/sweep/step-limit.js';
 import { withModuleVariables } from '../simulator/sweep/variables/reachable.js';
+import { noteShell } from '../modules/note-shell.js';
 import { isSystem } from '../modules/service-file.js';
 import { SWEEP_WORKER } from './workers.js';
 
@@ -36,6 +37,7 @@ async function checkSubject(
   options: CheckOptions,
   callers: readonly string[],
 ): Promise<void> {
+  noteShell(callers);
   validateOptions(options);
   const source = { callers, worker: SWEEP_WORKER };
   return runTest({

@@ -6,6 +6,7 @@ import type { AnySystem } from '../../sim/system/system.js';
 import { RUNTIME_SYSTEM } from '../modules/trace-source.js';
 import { withStepLimit } from '../simulator/sweep/step-limit.js';
 import { withModuleVariables } from '../simulator/sweep/variables/reachable.js';
+import { noteShell } from '../modules/note-shell.js';
 import { loadService } from '../modules/service-file.js';
 
 /**
@@ -45,7 +46,9 @@ async function importSystem(file: string, defaults: object = {}): Promise<AnySys
     const { runtimeSystem } = await import('../store/simulated/runtime-system.js');
     return runtimeSystem() as unknown as AnySystem;
   }
-  const { system, entities, effects } = await loadService(file);
+  noteShell([file]);
+  // The file may add variables, as `process.loadEnvFile` does.
+  const { system, entities, effects } = await loadService(file).finally(() => noteShell([file]));
   if (system !== undefined) return withMistakes(system, { uncalled: checksAddedTo(system) });
   const { entitySystem } = await import('../store/systems.js');
   return entitySystem([

@@ -11,7 +11,7 @@ import type { AnySystem } from '../../../sim/system/system.js';
 import { reasonOf } from '../../support/reason.js';
 import { withOwnHosts } from '../programs/run/machine.js';
 import { namesInLinks } from '../requests/links.js';
-import { hasMarks, hider, mapTexts, revealed } from '../requests/private-values.js';
+import { hasMarks, hider, mapTexts, revealed } from '../../support/private/private-values.js';
 import { requestOf } from '../requests/read.js';
 import { isRecord } from '../requests/text.js';
 import type { KnownOutcomes } from './fresh-runs.js';

@@ -9,6 +9,8 @@ import type { ProcessSystem } from '../../../sim/processes/system.js';
 import { divergenceOf } from '../../../sim/sweep/determinism.js';
 import { narrowSystem, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import type { AnySystem } from '../../../sim/system/system.js';
+import { noteShell } from '../../modules/note-shell.js';
+import { callingFiles } from '../check/system-source.js';
 import { mustBeAwaited } from '../check/awaited.js';
 import { checkScenario } from '../check/check.js';
 import { validateOptions } from '../check/options.js';
@@ -35,6 +37,7 @@ export interface CheckOptions {
  * `sometimes` was never reached, however few the seeds are. Programs without any check pass if they do not throw.
  */
 export function check(plain: ProcessSystem, options: CheckOptions = {}): Promise<void> {
+  noteShell(callingFiles());
   return mustBeAwaited(checkPrograms(plain, options));
 }
 

@@ -16,7 +16,7 @@ import type { Server } from '../databases/real/server.js';
 import { problemWithProcessFields } from './definition-checks.js';
 import { withDetachedCopy } from './detached-copy.js';
 import { forwardsOf } from './forwarding.js';
-import { clientsAmong } from './http/clients.js';
+import { clientOptionsOf, clientsAmong } from './http/clients.js';
 import { OWN_ANSWERS_FILE } from './outside/mock-headers.js';
 import type { Program } from './program.js';
 import { loadingSettings, type LoadingSettings } from './loading-options.js';
@@ -25,8 +25,8 @@ import { stopInProgram } from './run/inspection.js';
 import { hostMachine, surround } from './run/machine.js';
 import { demandWorkingNode } from './self-test/self-test.js';
 import { withSweepHooks } from './sweep-hooks.js';
-import { KNOWN_VALUES } from '../requests/known-values.js';
-import { notePrivateFiles, notePrivateVariables } from './private-settings.js';
+import { KNOWN_VALUES } from '../../support/private/known-values.js';
+import { notePrivateFiles, notePrivateOptions, notePrivateVariables } from './private-settings.js';
 
 /** The argument of `defineProcesses`. `Noted` is the type of the facts that the programs note. */
 export interface ProcessesDefinition<
@@ -106,6 +106,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
   for (const each of loading) if (each !== undefined) notePrivateFiles(each);
   for (const each of [...programs.map(({ options }) => options), ...Object.values(variants ?? {})])
     notePrivateVariables(each.env);
+  notePrivateOptions([variants, programs.map((each) => [each.options, clientOptionsOf(each)])]);
   KNOWN_VALUES.publish(`the system ${name}`, [name, ...names, ...Object.keys(variants ?? {})].join('\n'));
   const mockedHosts = names.filter(
     (_, place) => programs[place]?.options.files?.[OWN_ANSWERS_FILE] !== undefined,

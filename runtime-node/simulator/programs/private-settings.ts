@@ -1,10 +1,11 @@
-/** Finds the private values that a program can get: those of its `.env` files, and those of the shell that its `env` has. */
+/** Finds the private values that a program can get: those of its `.env` files, and those of the shell that its options have. */
 
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { sourceText } from '../../modules/local-imports.js';
 import { parseEnvFile } from '../../support/env-file.js';
-import { KNOWN_VALUES } from '../requests/known-values.js';
+import { KNOWN_VALUES } from '../../support/private/known-values.js';
+import { isPath } from '../../support/private/shell-values.js';
 import type { LoadingSettings } from './loading-options.js';
 import type { ProjectPlace } from './project.js';
 
@@ -37,17 +38,21 @@ export function notePrivateVariables(env: Readonly<Record<string, unknown>> = {}
   }
 }
 
+/** The network may cut a value so that no output has it whole. So the shell's values are looked for in the definition too. */
+export function notePrivateOptions(options: object): void {
+  KNOWN_VALUES.noteShell(process.env);
+  const reached = new Set<unknown>([options]);
+  for (const each of reached)
+    if (typeof each === 'object' && each !== null && !ArrayBuffer.isView(each))
+      for (const { value } of Object.values(Object.getOwnPropertyDescriptors(each))) reached.add(value);
+  KNOWN_VALUES.notice([...reached].filter((each) => typeof each === 'string').join('\n'));
+}
+
 /** The working directory, and the folders above it up to the root of the project. */
 function foldersOf({ root, folder }: Pick<ProjectPlace, 'root' | 'folder'>): readonly string[] {
   return folder === root || folder === dirname(folder)
     ? [folder]
     : [folder, ...foldersOf({ root, folder: dirname(folder) })];
-}
-
-function isPath(value: string): boolean {
-  return value
-    .split(delimiter)
-    .some((path) => isAbsolute(path) && !path.startsWith('//') && existsSync(path));
 }
 
 // What cannot be read here cannot be read by the program either.

@@ -16,7 +16,7 @@ import { forwardsOf } from './forwarding.js';
 import { loadingSettings, realPathOf, type ProgramOptions } from './loading-options.js';
 import { isListOf, isRecordOf, type Rules } from './option-rules.js';
 import { projectAt } from './project.js';
-import { KNOWN_VALUES } from '../requests/known-values.js';
+import { KNOWN_VALUES } from '../../support/private/known-values.js';
 
 export type { ProgramOptions };
 

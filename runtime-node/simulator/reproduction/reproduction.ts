@@ -17,7 +17,7 @@ import { realPathOf } from '../programs/loading-options.js';
 import { answersOfService } from '../programs/outside/http-service.js';
 import { ANSWERS_HEADER, STUBS_HEADER } from '../programs/outside/mock-headers.js';
 import type { Program } from '../programs/program.js';
-import type { PrivateValues } from '../requests/private-values.js';
+import type { PrivateValues } from '../../support/private/private-values.js';
 import { evidenceOf, NotCovered, type Evidence } from './evidence.js';
 import { outsideAnswersOf, patternOf, realProgramOf, type Surroundings } from './hosts.js';
 import { schemaOf } from './schema.js';

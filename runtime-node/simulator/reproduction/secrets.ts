@@ -4,7 +4,7 @@
  */
 
 import { randomInt } from 'node:crypto';
-import { hider, mapTexts, revealed, type PrivateValues } from '../requests/private-values.js';
+import { hider, mapTexts, revealed, type PrivateValues } from '../../support/private/private-values.js';
 
 /** A shorter value can be an ordinary word. */
 const DISTINCT_LENGTH = 12;

@@ -83,10 +83,7 @@ export function namesInLinks(request: Request): readonly string[] {
   return names;
 }
 
-/** Escapes each `{{` in a text, so that it is not read as a link. */
-export function withoutLinks(text: string): string {
-  return text.replace(/\{\{+/g, '{{"$&"}}');
-}
+export { withoutLinks } from '../../support/private/without-links.js';
 
 /** The values of an answer by their place, such as `body.user.id`, `headers.location` and `cookies.sid`. */
 export function valuesOf(answer: Answer): ReadonlyMap<string, Value> {

@@ -22,10 +22,10 @@ import {
 } from './format.js';
 import { fillLinks, namesInLinks, REQUEST_NAME } from './links.js';
 import { readOrigins } from './origins.js';
-import { mapTexts, revealed, type PrivateValues } from './private-values.js';
+import { mapTexts, revealed, type PrivateValues } from '../../support/private/private-values.js';
 import { TableHistory } from './table-history.js';
 import { BadFile, isRecord, readText, shown } from './text.js';
-import { KNOWN_VALUES } from './known-values.js';
+import { KNOWN_VALUES } from '../../support/private/known-values.js';
 
 /** A link names a request that does not come before it. */
 export class UnknownRequest extends Error {}

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Settings } from './format.js';
 import { readOrigins } from './origins.js';
 import { readRequestFile } from './read.js';
-import { KNOWN_VALUES } from './known-values.js';
+import { KNOWN_VALUES } from '../../support/private/known-values.js';
 
 /**
  * The variables in the first line of a request file, such as the secret that signs its tokens. Put them into `env` of the service.

@@ -9,7 +9,7 @@ import { readProject } from '../../../runtime-node/cli/sim/init/project.js';
 import { CopiedSchema } from '../../../runtime-node/simulator/requests/recording/schema-file.js';
 import { settle } from '../../../runtime-node/cli/sim/init/recording/settings.js';
 import { textOfLines, type Line } from '../../../runtime-node/simulator/requests/format.js';
-import { hider, revealed } from '../../../runtime-node/simulator/requests/private-values.js';
+import { hider, revealed } from '../../../runtime-node/support/private/private-values.js';
 import { parseRequestFile } from '../../../runtime-node/simulator/requests/read.js';
 import { sealed, UNEDITED } from '../../../runtime-node/simulator/requests/seal.js';
 import { writeProject, type Files } from '../simulator/programs/projects.js';

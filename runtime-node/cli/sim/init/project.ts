@@ -10,7 +10,7 @@ import { findEntry, type Entry } from './entry.js';
 import { isIgnored } from './own-files.js';
 import { notInstalled, type Fields } from './packages.js';
 import { COMPOSE, readCompose, type Compose } from './compose.js';
-import { KNOWN_VALUES } from '../../../simulator/requests/known-values.js';
+import { KNOWN_VALUES } from '../../../support/private/known-values.js';
 import { envVariables, type Variables } from './saved-variables.js';
 
 export interface Project {

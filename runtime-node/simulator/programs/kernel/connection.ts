@@ -10,7 +10,7 @@ import type { Alarm } from './alarms.js';
 import type { ErrorCode, KernelBasics } from './basics.js';
 import type { Causes } from './causes.js';
 import { splitPlace, type Cut, type NetworkFaults } from './network-faults.js';
-import { KNOWN_VALUES } from '../../requests/known-values.js';
+import { KNOWN_VALUES } from '../../../support/private/known-values.js';
 
 export interface Wire {
   readonly kernel: KernelBasics;

@@ -2,7 +2,7 @@
 
 import { identifier, literal, withoutMatches } from '../../databases/postgres/sql-script.js';
 import { SCHEMA_FILE } from '../format.js';
-import { hider, mapTexts, type PrivateValues } from '../private-values.js';
+import { hider, mapTexts, type PrivateValues } from '../../../support/private/private-values.js';
 import { UNEDITED } from '../seal.js';
 import { splitTableKey } from '../table-key.js';
 import { listed } from '../text.js';

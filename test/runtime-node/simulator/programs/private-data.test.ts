@@ -16,8 +16,9 @@ const OF_SHELL = 'Ue74GfJ1oA58wQ2kTz6B';
 const OF_FILE = 'hY3nC8vR5dM0xS7aLq9E';
 const FOLDER = 'wavetank-failure-files';
 
-function project() {
+function project(more: Readonly<Record<string, string>> = {}) {
   const cwd = writeProject({
+    ...more,
     '.env': `DOOR=${OF_FILE}`,
     '.gitignore': '.env\nnode_modules',
     'node_modules/wavetank': `-> ${ROOT}`,
@@ -154,4 +155,45 @@ it.each([
   expect(stdout).toContain('bad key <private:API_KEY> <private:STORE>');
   expect(leaksIn(all)).toEqual([]);
   expect(all).not.toContain('w0.rd!x9');
+});
+
+const SYSTEMS_WITH_SHELL = {
+  'the headers of clients': `import { defineProcesses, httpClients, program } from 'wavetank/processes';
+    export const system = defineProcesses({ name: 'shop', processes: {
+      server: await program('echo.cjs'),
+      clients: httpClients({ url: 'http://server', requests: { get: { path: '/', headers: { key: 'Bearer ' + process.env.API_KEY } } } }),
+    }, always: { refused: ({ exchanges }) => !exchanges.some(({ status }) => status === 200) } });`,
+  'a closure of an entity': `import fc from 'fast-check';
+    import { defineEntity } from 'wavetank';
+    const key = process.env.API_KEY;
+    export const door = defineEntity({ name: 'door', initial: { keys: [] }, messages: fc.constant('open'),
+      receive(state, _, { reply }) { state.keys.push(key); reply(key); },
+      always: { closed: ({ keys }) => keys.length === 0 } });`,
+};
+
+it.each(Object.entries(SYSTEMS_WITH_SHELL))('a secret of the shell in %s is hidden', (_, text) => {
+  const { cwd, node, wavetank, read } = project({
+    'node_modules/fast-check': `-> ${join(ROOT, 'node_modules/fast-check')}`,
+    'echo.cjs': `require('node:http').createServer((request, response) => response.end(request.headers.key)).listen(80);`,
+    'own.mjs': text,
+    'own.test.mjs': `import { check } from 'wavetank/test';
+      import * as own from './own.mjs';
+      await check(own.system ?? own.door, { seeds: 2, shrinkSeconds: 0 });`,
+  });
+  const files = () => readdirSync(join(cwd, FOLDER)).map((name) => read(`${FOLDER}/${name}`));
+
+  const ofTest = [node(['own.test.mjs']), ...files()];
+  const printed = [
+    wavetank('sim --system own.mjs --seed 2 --shrink-seconds 0 --trace run.jsonl'),
+    wavetank('replay run.jsonl --state'),
+    wavetank('view run.jsonl --export page.html'),
+  ];
+
+  expect(ofTest.join()).toContain('<private:API_KEY');
+  expect(read('run.jsonl')).toContain('<private');
+  expect(printed[1]).toMatch(/^matches/m);
+  expect([...ofTest, ...printed, ...files(), read('run.jsonl'), read('page.html')].flatMap(leaksIn)).toEqual(
+    [],
+  );
+  expect(wavetank('replay run.jsonl', {})).toMatch(/lacks API_KEY\. Set each/);
 });

@@ -32,20 +32,16 @@ export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/support/ignored-folder.ts', '!existsSync(file)', 'false'),
     ),
   ],
-  'test/runtime-node/simulator/requests/known-values.test.ts': [
+  'test/runtime-node/support/known-values.test.ts': [
     bug(
       'cut-value-shown',
       'a private value is shown where it was cut',
-      edit(
-        'runtime-node/simulator/requests/known-values.ts',
-        'hidePieces(hideWhole(text))',
-        'hideWhole(text)',
-      ),
+      edit('runtime-node/support/private/known-values.ts', 'hidePieces(hideWhole(text))', 'hideWhole(text)'),
     ),
     bug(
       'cut-signature-shown',
       'the signature of a token is shown where it was cut',
-      edit('runtime-node/simulator/requests/known-values.ts', ', ...signatures]', ']'),
+      edit('runtime-node/support/private/known-values.ts', ', ...signatures]', ']'),
     ),
   ],
   'test/runtime-node/simulator/requests/recording/unused-secrets.test.ts': [

@@ -131,7 +131,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       'encoded-value-copied',
       'a private value stays in a Basic login',
       edit(
-        'runtime-node/simulator/requests/private-values.ts',
+        'runtime-node/support/private/private-values.ts',
         '=== word ? hideValues(plain)',
         "=== '' ? hideValues(plain)",
       ),
@@ -139,17 +139,17 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'part-copied',
       'a part of a private value stays',
-      edit('runtime-node/simulator/requests/private-values.ts', '[...values, ...parts]', 'values'),
+      edit('runtime-node/support/private/private-values.ts', '[...values, ...parts]', 'values'),
     ),
     bug(
       'signature-copied',
       'a token keeps the signature of a private key',
-      edit('runtime-node/simulator/requests/private-values.ts', 'rest.startsWith(signature)', 'false'),
+      edit('runtime-node/support/private/private-values.ts', 'rest.startsWith(signature)', 'false'),
     ),
     bug(
       'common-word-hidden',
       'a route is garbled by a private value',
-      edit('runtime-node/simulator/requests/private-values.ts', ' || isCommon(value)', ''),
+      edit('runtime-node/support/private/private-values.ts', ' || isCommon(value)', ''),
     ),
     bug(
       'late-secret-taken',

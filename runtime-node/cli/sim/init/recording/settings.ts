@@ -9,12 +9,7 @@
 import { createHash } from 'node:crypto';
 import { wasAccepted } from '../../../../simulator/comparison/replay.js';
 import { FROM_SHELL, type Line, type Settings } from '../../../../simulator/requests/format.js';
-import {
-  hider,
-  mapTexts,
-  revealed,
-  type PrivateValues,
-} from '../../../../simulator/requests/private-values.js';
+import { hider, mapTexts, revealed, type PrivateValues } from '../../../../support/private/private-values.js';
 import type { Recording } from '../../../../simulator/requests/recording/assemble.js';
 import { WORKER_SCHEMA } from '../../../../simulator/requests/recording/worker-schemas.js';
 import { listed } from '../../../../simulator/requests/text.js';

@@ -5,7 +5,7 @@
 
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { KNOWN_VALUES, type Knowledge } from '../../../../simulator/requests/known-values.js';
+import { KNOWN_VALUES, type Knowledge } from '../../../../support/private/known-values.js';
 import type { Guess } from '../guess.js';
 import { NO_EVIDENCE, type Evidence } from './evidence.js';
 import type { ReplayPlan } from './replay.js';

@@ -1,6 +1,6 @@
 /** The process of the calm runs. For each guess, it sends back the evidence, and the private values that it may have. */
 
-import { KNOWN_VALUES } from '../../../../simulator/requests/known-values.js';
+import { KNOWN_VALUES } from '../../../../support/private/known-values.js';
 import { tuneV8ForSweep } from '../../../../simulator/sweep/engine.js';
 import type { Guess } from '../guess.js';
 import { runCalm } from './calm-run.js';

@@ -6,7 +6,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { addFilter, type Filter } from '../../support/hiding.js';
+import { addFilter, type Filter } from '../hiding.js';
 import {
   pieceHider,
   revealedPieces,
@@ -14,7 +14,8 @@ import {
   sourcesOfValues,
   type Source,
 } from './private-pieces.js';
-import { hasMarks, hider, revealed, SIGNATURE, type PrivateValues } from './private-values.js';
+import { hasMarks, hider, passwordIn, revealed, SIGNATURE, type PrivateValues } from './private-values.js';
+import { ShellValues } from './shell-values.js';
 
 /**
  * - `marked`: a request file has marks for it, so it is always hidden.
@@ -30,7 +31,6 @@ export interface Knowledge {
   readonly published: readonly (readonly [place: string, text: string])[];
 }
 
-const URL_PASSWORD = /^[\w+]+:\/\/[^:/\s]*:([^/\s]+)@/;
 /** A word, a short number, an IP address, or a URL that has only a host. */
 const ORDINARY =
   /^(?:.{0,3}|[A-Za-z][a-z]{0,10}|[A-Z]{0,11}|\d{1,5}|\d{1,3}(?:\.\d{1,3}){1,3}|\w+:\/\/[\w.-]+(?::\d+)?\/?)$/;
@@ -38,12 +38,14 @@ const ORDINARY =
 const MAX_CUT_TOKENS = 2_000;
 
 export class KnownValues implements Filter {
+  readonly shell: ShellValues = new ShellValues((value) => ORDINARY.test(value));
   readonly #byName = new Map<string, Map<string, Privacy>>();
   readonly #published = new Map<string, string>();
   /** Each token has its source once it was examined, or null if no private value has signed it. */
   readonly #cutTokens = new Map<string, Source | null | undefined>();
   #hide: ((text: string) => string) | undefined;
   #hasPrivate = false;
+  #isInUse = false;
 
   constructor(readonly onFirst: (filter: Filter) => void = () => undefined) {}
 
@@ -54,16 +56,34 @@ export class KnownValues implements Filter {
       const before = known.get(value);
       const isNew = before === undefined || PRIVACIES.indexOf(before) < PRIVACIES.indexOf(privacy);
       if (!isNew || (privacy !== 'marked' && ORDINARY.test(value))) continue;
-      if (this.#byName.size === 0) this.onFirst(this);
+      this.#use();
       this.#byName.set(name, known.set(value, privacy));
       this.#hasPrivate ||= privacy !== 'public';
       for (const token of this.#cutTokens.keys()) this.#cutTokens.set(token, undefined);
       this.#hide = undefined;
       // A report may shorten the URL, and an error may have only its password.
-      const [, password] = URL_PASSWORD.exec(value) ?? [];
+      const password = passwordIn(value);
       if (password !== undefined)
         this.add([[`${name}~password`, password]], privacy === 'public' ? privacy : 'private');
     }
+  }
+
+  /** Each of these variables becomes private when `notice` finds its value. */
+  noteShell(env: Readonly<Record<string, string | undefined>>): void {
+    this.#use();
+    this.shell.note(env);
+  }
+
+  readonly notice = (text: string): boolean => {
+    for (const [name, value] of this.shell.takeFrom(text))
+      if (!this.#entries().some((known) => known.value === value && known.privacy !== 'public'))
+        this.add([[name, value]], 'private');
+    return this.#hasPrivate;
+  };
+
+  #use(): void {
+    if (!this.#isInUse) this.onFirst(this);
+    this.#isInUse = true;
   }
 
   knowledge(): Knowledge {
@@ -102,6 +122,11 @@ export class KnownValues implements Filter {
 
   readonly reveal = (text: string): string => {
     if (!hasMarks(text)) return text;
+    for (const [name, hash] of namesInMarks(text)) {
+      const value = this.shell.all.get(name);
+      const isMeant = hash === undefined ? !this.#byName.has(name) : hash === hashOf(value ?? '');
+      if (value !== undefined && isMeant) this.add([[name, value]], 'private');
+    }
     const values: PrivateValues = new Map(
       this.#entries().flatMap(({ name, hashed, value }) => [
         [name, value],
@@ -114,7 +139,7 @@ export class KnownValues implements Filter {
   #entries(): readonly { name: string; hashed: string; value: string; privacy: Privacy }[] {
     return [...this.#byName].flatMap(([name, known]) =>
       [...known].map(([value, privacy]) => {
-        const hashed = `${name}~x${createHash('sha256').update(value).digest('hex').slice(0, 3)}`;
+        const hashed = `${name}~x${hashOf(value)}`;
         return { name: known.size > 1 ? hashed : name, hashed, value, privacy };
       }),
     );
@@ -146,6 +171,20 @@ export class KnownValues implements Filter {
     const hidePieces = pieceHider([...sourcesOfValues(values, isCommon), ...signatures], isPublic);
     return (text) => hidePieces(hideWhole(text));
   }
+}
+
+function hashOf(value: string): string {
+  return createHash('sha256').update(value).digest('hex').slice(0, 3);
+}
+
+/** The variables that the marks of a text name, also within encoded marks. */
+function namesInMarks(text: string): readonly (readonly [name: string, hash: string | undefined])[] {
+  return [...text.matchAll(/<private(?::(\w+)(?:~x(\w+))?|-[\w:-]*:([\w-]+)>)/g)].flatMap(
+    ([, name, hash, encoded = '']) =>
+      name === undefined
+        ? namesInMarks(Buffer.from(encoded, 'base64url').toString())
+        : [[name, hash] as const],
+  );
 }
 
 export const KNOWN_VALUES: KnownValues = new KnownValues(addFilter);

@@ -23,7 +23,7 @@ const PIECE_MARK = /<private:([\w~#]+)(:[a-z]+\d?)?:(\d+)-(\d+)>/g;
 const TOKEN_MARK = /<private-piece:(\d+)-(\d+):([\w-]+)>/g;
 
 /** Within longer data, base64 may group the bytes of a value in three ways. */
-const PIECE_FORMS = new Map([
+export const PIECE_FORMS: ReadonlyMap<string, (value: string) => string> = new Map([
   ...FORMS,
   ...[0, 1, 2].map((skipped) => [`:base${skipped}`, (value: string) => inBase64(value, skipped)] as const),
 ]);

@@ -9,8 +9,8 @@
 
 import { createHmac } from 'node:crypto';
 import { present } from '../../../core/machine/assert.js';
-import { withoutLinks } from './links.js';
-import { isRecord } from './text.js';
+import { isRecord } from '../../../core/machine/value-checks.js';
+import { withoutLinks } from './without-links.js';
 
 /** The values by their names in the marks. */
 export type PrivateValues = ReadonlyMap<string, string>;
@@ -126,8 +126,13 @@ export function hider(
     );
 }
 
+export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+
+export const passwordIn = (url: string): string | undefined =>
+  /^[\w+]+:\/\/[^:/\s]*:([^/\s]+)@/.exec(url)?.[1];
+
 function patternOf(text: string): string {
-  const source = text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  const source = escaped(text);
   if (text.length >= MIN_LENGTH.anywhere) return source;
   // A short number can also be a part of a time or of a UUID.
   const neighbour = /^\d+$/.test(text) ? String.raw`[\w.:+-]` : String.raw`[A-Za-z\d]`;

@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { KnownValues } from '../../../../runtime-node/simulator/requests/known-values.js';
+import { KnownValues } from '../../../runtime-node/support/private/known-values.js';
 
 const KEY = 'Zq7rT2mX9pLw4VbK8sNd';
 
@@ -100,4 +100,37 @@ it('a mark does not depend on the other systems of its process', () => {
   both.add([['KEY', KEY]], 'private');
 
   expect(knowing({ KEY }).reveal(both.hide(KEY))).toBe(KEY);
+});
+
+it.each([
+  ['as it is', `Bearer ${KEY}`],
+  ['shortened', `Bearer ${KEY.slice(0, 17)}…`],
+  ['in a Basic login', btoa(`ann:${KEY}`)],
+  [
+    'as the key of a token',
+    `eyJhbGc.eyJzdWI.${createHmac('sha256', KEY).update('eyJhbGc.eyJzdWI').digest('base64url')}`,
+  ],
+])('a value of the shell is private once it turns up %s', (_, text) => {
+  const [known, later] = [new KnownValues(), new KnownValues()];
+  for (const each of [known, later]) each.noteShell({ KEY });
+
+  expect(known.notice('something else')).toBe(false);
+  expect(known.notice(text)).toBe(true);
+  expect(known.hide(text)).toContain('<private');
+  expect(later.reveal(known.hide(text))).toBe(text);
+});
+
+it('paths, standard variables, seeds and the words of the code are no secrets of the shell', () => {
+  const env = {
+    HOME: process.cwd(),
+    LANG: 'en_US.UTF-8',
+    RUN: '1234567890',
+    NODE: 'node-1',
+    APP: 'my-own-shop',
+  };
+  const known = new KnownValues();
+  known.noteShell({ ...env, OTHER: 'postgres://ann@db.example.com/shop' });
+  known.shell.noteCode('system.js', () => "name: 'my-own-shop'");
+
+  expect(known.notice(`${Object.values(env).join(' ')} postgres://ann@db/shop`)).toBe(false);
 });
