@@ -68,7 +68,10 @@ export function chainOf(catalog: Catalog, id: string): Chain {
 function missing(id: string, child: Manifest | undefined, hasParts: boolean): BackupError {
   const what = hasParts ? `${manifestName(id)} is missing` : `the store has no backup ${id}`;
   return child === undefined
-    ? new BackupError('ParentMissing', `${what}: see \`wavetank backup list\``)
+    ? new BackupError(
+        'ParentMissing',
+        `${what}: see \`wavetank backup list\`, with --backup-store if no node runs`,
+      )
     : new BackupError(
         'CorruptChain',
         `${what}, and ${child.id} builds on it: put it back, or use another chain`,

@@ -14,7 +14,9 @@ export type BackupOutcome =
   | 'UnsupportedFormat'
   | 'InsecureRoot'
   | 'PartitionCaptureFailed'
-  | 'CutUnverified';
+  | 'CutUnverified'
+  /** Our own. Only `wavetank restore` gives it. */
+  | 'SeveralClusters';
 
 /** The message gives the cause and the remedy. */
 export class BackupError extends Error {

@@ -5,7 +5,7 @@
 
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
@@ -18,9 +18,8 @@ import { blocksOf, fileOf } from './blocks.js';
 const ROOT = join(import.meta.dirname, '../..');
 const IDS = [1, 2, 3];
 const blocksIn = (page: string) => blocksOf(readFileSync(join(ROOT, 'runtime-node/docs', page), 'utf8'));
-const [files = '', start = '', use = '', restore = '', read = '', requests = ''] = blocksIn(
-  'production.md',
-).map(({ text }) => text);
+const [files = '', start = '', use = '', restore = '', read = '', list = '', again = '', requests = ''] =
+  blocksIn('production.md').map(({ text }) => text);
 const PROGRAMS = `
   npx() { shift; "$NODE" "$MAIN" "$@"; }
   ssh() { (cd "$HOMES/$1" && shift && "$@"); }
@@ -32,12 +31,14 @@ async function openComputers(adapt: (script: string) => string = (script) => scr
   const [clients, peers] = await freePorts(2);
   const projectOf = (id: number): string => join(homes, `127.0.0.${id}`, 'project');
   for (const id of [0, ...IDS]) mkdirSync(projectOf(id), { recursive: true });
-  const env = {
+  const envOf = (id: number) => ({
     ...process.env,
+    ID: `${id}`,
+    HOME: join(projectOf(id), '..'),
     NODE: process.execPath,
     MAIN: join(ROOT, 'dist/runtime-node/cli/main.js'),
     HOMES: homes,
-  };
+  });
   const argumentsOf = (script: string): string[] => [
     '-ec',
     PROGRAMS +
@@ -51,7 +52,8 @@ async function openComputers(adapt: (script: string) => string = (script) => scr
   ];
   const variables = use.match(/^export .*\n/gm)?.join('') ?? '';
   const run = async (script: string): Promise<string> =>
-    (await promisify(execFile)('bash', argumentsOf(variables + script), { cwd: projectOf(0), env })).stdout;
+    (await promisify(execFile)('bash', argumentsOf(variables + script), { cwd: projectOf(0), env: envOf(0) }))
+      .stdout;
   let nodes: ChildProcess[] = [];
   async function stop(): Promise<void> {
     await Promise.all(nodes.flatMap((node) => (node.kill('SIGINT') ? once(node, 'exit') : [])));
@@ -62,23 +64,23 @@ async function openComputers(adapt: (script: string) => string = (script) => scr
     await stop();
     let log = '';
     nodes = IDS.map((id) => {
-      const node = spawn('bash', argumentsOf(script), { cwd: projectOf(id), env: { ...env, ID: `${id}` } });
+      const node = spawn('bash', argumentsOf(script), { cwd: projectOf(id), env: envOf(id) });
       node.stderr.on('data', (chunk) => (log += chunk));
       return node;
     });
     const probe =
-      'for ID in 1 2 3; do curl -sf --cacert certs/ca.crt https://10.0.0.$ID:2070/readyz; done; npx wavetank status';
+      'for ID in 1 2 3; do curl -sf --cacert ~/cluster/certs/ca.crt https://10.0.0.$ID:2070/readyz; done; npx wavetank status';
     while ((await run(probe).catch(() => undefined)) === undefined) {
       if (nodes.some(({ exitCode }) => exitCode !== null)) throw new Error(log);
       await new Promise((resolve) => setTimeout(resolve, 200));
     }
   }
   await run(files);
-  return { projectOf, run, runOnEach };
+  return { projectOf, run, runOnEach, stop };
 }
 
-it('the store has the values of its backup after the restore', async () => {
-  const { run, runOnEach } = await openComputers();
+it('the store has the values of its backup after each restore, and the projects get no files', async () => {
+  const { projectOf, run, runOnEach, stop } = await openComputers();
   await runOnEach(start);
   await run(use);
   await run('npx wavetank set greeting later');
@@ -89,6 +91,20 @@ it('the store has the values of its backup after the restore', async () => {
   await expect(run('unset WAVETANK_TOKEN_FILE; npx wavetank get greeting')).rejects.toThrow(
     'not authenticated',
   );
+
+  const created = await run('npx wavetank set greeting again > /dev/null; npx wavetank backup create --json');
+  const { backupId } = JSON.parse(created) as { readonly backupId: string };
+  await stop();
+  const refusal = await run(`ID=1\n${again}`).catch(({ stderr }: { stderr: string }) => stderr);
+  expect(refusal).toContain(`SeveralClusters: the store has backups of the clusters`);
+  const suggested = /`(?:npx )?(wavetank backup list .*?)`/.exec(refusal)?.[1];
+  expect(await run(`npx ${suggested}`)).toContain(backupId);
+  expect(await run(list)).toContain(backupId);
+
+  await runOnEach(`BACKUP=${backupId}\n${again}`);
+
+  expect((await run(read)).trim()).toBe('again');
+  expect([0, ...IDS].flatMap((id) => readdirSync(projectOf(id)))).toEqual([]);
 });
 
 it('so has a replicated service', async () => {

@@ -52,7 +52,9 @@ export async function reportingRefusals(json: boolean | undefined, work: () => P
 export function backupId(text: string): string {
   const id = backupIdOf(text.trim());
   if (id !== undefined) return id;
-  throw new InvalidArgumentError('The id of a backup is a GUID, as `wavetank backup list` shows it.');
+  throw new InvalidArgumentError(
+    'The id of a backup is a GUID, as `wavetank backup list` shows it (with --backup-store if no node runs).',
+  );
 }
 
 /** Failures that are specific to one node, so that another node may succeed. */

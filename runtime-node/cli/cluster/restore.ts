@@ -107,7 +107,8 @@ async function run(id: string | undefined, flags: Flags, command: Command): Prom
     const named = manifestsIn(catalog).filter((manifest) => id === undefined || manifest.id === id);
     if (named.length > 0 && named.every(({ service }) => service !== undefined))
       refuseStoreFlags(command, ['--at', '--fencing-gap', '--skip', '--lock-wait', '--unknown-keys']);
-    const chain = chooseChain(catalog, id, request.timeMs, isoTime);
+    const listCommand = shellLine(['backup', 'list', '--backup-store', options.store]);
+    const chain = chooseChain(catalog, id, request.timeMs, isoTime, listCommand);
     const leaf = leafOf(chain);
     const { service } = leaf;
     const restored =

@@ -19,6 +19,7 @@ const BACKUP_CODES: Readonly<Record<BackupOutcome, status>> = {
   IoError: status.INTERNAL,
   NeedsFull: status.FAILED_PRECONDITION,
   CorruptChain: status.FAILED_PRECONDITION,
+  SeveralClusters: status.FAILED_PRECONDITION,
   CorruptArtifact: status.FAILED_PRECONDITION,
   TargetOutsideCoverage: status.FAILED_PRECONDITION,
   ExactCheckpointUnavailable: status.FAILED_PRECONDITION,

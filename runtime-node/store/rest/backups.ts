@@ -21,6 +21,7 @@ export const BACKUP_STATUSES: Readonly<Record<BackupOutcome, number>> = {
   IoError: 500,
   NeedsFull: 422,
   CorruptChain: 422,
+  SeveralClusters: 422,
   CorruptArtifact: 422,
   TargetOutsideCoverage: 422,
   ExactCheckpointUnavailable: 422,

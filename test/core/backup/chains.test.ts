@@ -131,8 +131,11 @@ describe('a restore without an id', () => {
       expect(leafOf(chooseChain(catalog, undefined, undefined, String)).timeMs).toBe(60);
     for (const catalog of [catalogOf(mixed), unreadable])
       expect(refusalOf(() => chooseChain(catalog, undefined, undefined, String))).toContain(
-        'Give the id of a backup',
+        'Give the id of a backup: `wavetank restore ID …`. `wavetank backup list --backup-store STORE`',
       );
+    expect(refusalOf(() => chooseChain(catalogOf(mixed), undefined, undefined, String))).toMatch(
+      /^SeveralClusters: .* The newest is [\da-f-]{36}, /,
+    );
   });
 });
 

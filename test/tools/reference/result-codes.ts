@@ -150,6 +150,8 @@ const BACKUPS: Record<BackupOutcome, string> = {
   IoError: 'Reading or writing failed.',
   NeedsFull: 'An incremental backup is not possible. Take a full one.',
   CorruptChain: 'The backups of the chain do not fit together.',
+  SeveralClusters:
+    'Only from `wavetank restore`: the store has backups of several clusters. Give the id of one.',
   CorruptArtifact: 'A file of the backup is damaged.',
   TargetOutsideCoverage: 'The backups do not cover the requested time.',
   ExactCheckpointUnavailable: 'The state at the requested time is not completely known.',
