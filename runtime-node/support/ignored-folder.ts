@@ -7,13 +7,14 @@ import { basename, dirname, join } from 'node:path';
 export const LOCAL_FOLDER = '.wavetank';
 /** It is not a hidden folder, because a CI job would not upload that. */
 export const FAILURE_FOLDER = 'wavetank-failure-files';
+/** The text of a `.gitignore`. A data folder must not have one: a node refuses a folder with a foreign file and no database. */
+export const IGNORE_ALL = '# Wavetank has made this folder. Nothing in it is committed.\n*\n';
 
 /** Makes the folder if it is missing. An existing `.gitignore` stays as it is. */
 export function makeIgnoredFolder(folder: string): void {
   mkdirSync(folder, { recursive: true });
   const file = join(folder, '.gitignore');
-  if (!existsSync(file))
-    writeFileSync(file, '# Wavetank has made this folder. Nothing in it is committed.\n*\n');
+  if (!existsSync(file)) writeFileSync(file, IGNORE_ALL);
 }
 
 /** Makes the folder of Wavetank that has this path in it, if there is one. */

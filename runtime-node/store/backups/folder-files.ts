@@ -1,6 +1,6 @@
 /** Stores backups in a local folder. Its error messages name no path, because clients see them. */
 
-import { lstat, mkdir, readdir, rm, rmdir, stat } from 'node:fs/promises';
+import { lstat, mkdir, readdir, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 import type { StoredFile } from '../../../core/backup/catalog.js';
@@ -8,6 +8,7 @@ import { backupIdOf } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
 import { createFile, readIfThere, syncFolder, writeWhole } from '../../storage/files.js';
 import { codeOf } from '../../storage/trouble.js';
+import { IGNORE_ALL } from '../../support/ignored-folder.js';
 import type { BackupFiles } from './files.js';
 
 export function folderFiles(root: string): BackupFiles {
@@ -16,7 +17,9 @@ export function folderFiles(root: string): BackupFiles {
     put: (name, bytes) =>
       attempt(`write ${name}`, async () => {
         const path = join(root, name);
-        await mkdir(root, { recursive: true, mode: 0o700 });
+        // An existing folder may be the project itself.
+        if ((await mkdir(root, { recursive: true, mode: 0o700 })) !== undefined)
+          await writeFile(join(root, '.gitignore'), IGNORE_ALL, { mode: 0o600 });
         await checkPrivate(root);
         if ((await mkdir(dirname(path), { recursive: true, mode: 0o700 })) !== undefined)
           await syncFolder(root);

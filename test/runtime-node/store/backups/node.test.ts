@@ -161,12 +161,12 @@ describe('a node', () => {
       second.backupId,
       first.backupId,
     ]);
-    expect(await readdir(store)).toHaveLength(3);
+    expect(await readdir(store)).toHaveLength(4);
     expect(await (await fetch(`${again.url}/metrics`)).text()).toContain(
       `success_timestamp_seconds ${Date.parse(third.createdAtUtc) / 1_000}\n`,
     );
     expect((await again.rest('backups/gc?dryRun=false', {})).body).toEqual({ ...dry.body, applied: true });
-    expect(await readdir(store)).toEqual([third.backupId]);
+    expect((await readdir(store)).sort()).toEqual(['.gitignore', third.backupId]);
     expect(told(await again.rest('restore', { leafBackupId: third.backupId, targetDir: 'drill' }))).toMatch(
       /^403 NotConfigured/,
     );

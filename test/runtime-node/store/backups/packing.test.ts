@@ -18,7 +18,7 @@ it('a compressed and encrypted chain is small, shows no key or value, and is res
   const { backupId } = (await node.rest('backups/incremental', {})).body;
 
   const entries = await readdir(join(node.folder, 'store'), { recursive: true, withFileTypes: true });
-  const files = entries.filter((entry) => entry.isFile());
+  const files = entries.filter((entry) => entry.isFile() && entry.name !== '.gitignore');
   const stored = Buffer.concat(
     await Promise.all(files.map(({ parentPath, name }) => readFile(join(parentPath, name)))),
   );

@@ -40,7 +40,7 @@ it("deletes and logs its own left-overs, and leaves other programs' files", asyn
 
   await node.rest('backups/gc?dryRun=false', {});
 
-  expect((await readdir(store)).sort()).toEqual([job, file].sort());
+  expect((await readdir(store)).sort()).toEqual(['.gitignore', job, file].sort());
   expect(await readdir(join(store, job))).toHaveLength(2);
   expect(JSON.stringify(log)).toContain(`deleting the backup ${backupId}`);
 });

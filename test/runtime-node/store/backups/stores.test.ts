@@ -1,5 +1,5 @@
 import dns from 'node:dns';
-import { readdir, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
@@ -220,6 +220,18 @@ describe('a folder store', () => {
     await expect(store.list(signal)).rejects.toThrow('still has not answered');
     expect(requests).toBe(1);
   });
+});
+
+it('a backup folder gets a .gitignore only if the store makes it, and does not list that', async () => {
+  const existing = await temporaryFolder();
+  const made = join(existing, 'backups');
+  const name = '00000000-0000-4000-8000-000000000001/part';
+
+  for (const root of [existing, made]) await folderFiles(root).put(name, Buffer.of(1), signal);
+
+  expect(await readdir(existing)).not.toContain('.gitignore');
+  expect(await readFile(join(made, '.gitignore'), 'utf8')).toMatch(/^\*$/m);
+  expect(await folderFiles(made).list(signal)).toMatchObject([{ name }]);
 });
 
 describe('a new cluster', () => {
