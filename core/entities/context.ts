@@ -4,7 +4,13 @@ import { COUNTED_EXCESS, sizeAndLimit } from '../data/budget.js';
 import { dataCodec } from '../data/codec.js';
 import { readValue } from '../data/tagged-json.js';
 import type { Caller } from '../machine/caller.js';
-import { checkDate, checkDelay, checkThen, checkTimerName } from '../machine/context-arguments.js';
+import {
+  checkDate,
+  checkDelay,
+  checkNoOptions,
+  checkThen,
+  checkTimerName,
+} from '../machine/context-arguments.js';
 import { isEffect } from '../machine/effect.js';
 import { isEntity, type Entity, type EntityAtId, type HandlerContext } from '../machine/entity.js';
 import { namedKey } from '../machine/named-key.js';
@@ -143,9 +149,13 @@ export function contextOf(
       setTimer({ delayMs: 0, dueAt: Math.ceil(time), isDate: true }, later, name);
     }),
     cancel: whileRunning(cancel),
-    send: whileRunning((to: unknown, input: unknown) => post(to, input, null)),
-    call: whileRunning((to: unknown, input: unknown, then: unknown) => {
+    send: whileRunning((to: unknown, input: unknown, extra?: unknown) => {
+      checkNoOptions('send', extra);
+      post(to, input, null);
+    }),
+    call: whileRunning((to: unknown, input: unknown, then: unknown, extra?: unknown) => {
       checkThen(then);
+      checkNoOptions('call', extra);
       post(to, input, encodeWithin(entity, then, 'the message for the result'));
     }),
     publish: whileRunning((event) => {

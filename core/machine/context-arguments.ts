@@ -1,4 +1,6 @@
-/** Checks the arguments of `after`, `at`, `cancel` and `call`. Each function throws an error for the user. */
+/** Checks the arguments of `after`, `at`, `cancel`, `send` and `call`. Each function throws an error for the user. */
+
+import { isRecord } from './value-checks.js';
 
 /** A hundred years. */
 const MAX_DELAY_MS = 3_155_760_000_000;
@@ -12,6 +14,8 @@ export function checkTimerName(name: string): void {
 }
 
 export function checkDelay(ms: number): void {
+  if (typeof ms !== 'number')
+    throw new TypeError(`after takes a number of milliseconds, but got the type ${typeof ms}`);
   if (!(ms >= 0 && ms <= MAX_DELAY_MS)) throw new Error(`after takes 0 to ${MAX_DELAY_MS} ms, but got ${ms}`);
 }
 
@@ -23,4 +27,12 @@ export function checkDate(time: number): void {
 export function checkThen(then: unknown): void {
   if (typeof then !== 'object' || then === null || Array.isArray(then))
     throw new Error("call takes the message for its result as third argument, such as { type: 'Paid' }");
+}
+
+/** @param extra the argument after the last one. Only an object counts, because `map` and `forEach` add an index and an array. */
+export function checkNoOptions(method: 'send' | 'call', extra: unknown): void {
+  if (extra !== undefined && isRecord(extra))
+    throw new TypeError(
+      `${method} takes no options: remove them. Use \`effect.within(ms)\` for a time limit, \`after\` for a delay, and defineEffect for retries and keys`,
+    );
 }

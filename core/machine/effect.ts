@@ -8,10 +8,10 @@ import {
   problemWithTypeName,
   withFields,
 } from './definition-fields.js';
-import { ANY, REQUIRED, type Known } from './known-options.js';
+import { ANY, refuseUnknown, REQUIRED, type Known } from './known-options.js';
 import { OF_THIS_RELEASE } from './release.js';
 import type { Target } from './target.js';
-import { FUNCTION, isRecord, mustBe, NUMBER, TEXT } from './value-checks.js';
+import { FLAG, FUNCTION, isRecord, mustBe, NUMBER, TEXT } from './value-checks.js';
 
 /** The global `AbortSignal` type if the user's program declares one. The core is compiled without it. */
 // eslint-disable-next-line no-restricted-globals -- this names only a type
@@ -86,11 +86,19 @@ export class EffectError extends Error {
     message: string,
     options: { readonly isFinal?: boolean; readonly retryAfterMs?: number; readonly cause?: unknown } = {},
   ) {
+    refuseUnknown('EffectError', options, ERROR_OPTIONS);
     super(message, options);
     this.isFinal = options.isFinal === true;
     this.retryAfterMs = options.retryAfterMs;
   }
 }
+
+const ERROR_OPTIONS: Known<NonNullable<ConstructorParameters<typeof EffectError>[1]>> = {
+  isFinal: FLAG,
+  // NaN is what `Number` makes of a header that is missing or has a date. It leaves the back-off in force.
+  retryAfterMs: mustBe('a number', (given) => typeof given === 'number'),
+  cause: ANY,
+};
 
 const MAX_TIMEOUT_MS = 3_600_000;
 export const MAX_PAUSE_MS = 86_400_000;

@@ -3,7 +3,13 @@
 import { readValue } from '../data/tagged-json.js';
 import type { Added } from '../machine/added.js';
 import type { Caller } from '../machine/caller.js';
-import { checkDate, checkDelay, checkThen, checkTimerName } from '../machine/context-arguments.js';
+import {
+  checkDate,
+  checkDelay,
+  checkNoOptions,
+  checkThen,
+  checkTimerName,
+} from '../machine/context-arguments.js';
 import { isEffect, type AnyEffect } from '../machine/effect.js';
 import { namedKey } from '../machine/named-key.js';
 import type { Target, Then } from '../machine/target.js';
@@ -87,8 +93,6 @@ export function openContext(
   }
 
   function after(ms: number, later: unknown, name?: string): void {
-    if (typeof ms !== 'number')
-      throw new TypeError(`after takes a number of milliseconds, but got the type ${typeof ms}`);
     checkDelay(ms);
     setTimer({ now: now + Math.ceil(ms), clockMs: clockMs + Math.ceil(ms) }, later, name);
   }
@@ -125,8 +129,9 @@ export function openContext(
     });
   }
 
-  function call(effect: unknown, input: unknown, then: unknown): void {
+  function call(effect: unknown, input: unknown, then: unknown, extra?: unknown): void {
     checkThen(then);
+    checkNoOptions('call', extra);
     post(effect, input, encode(then, 'the command for the result'));
   }
 
@@ -135,7 +140,11 @@ export function openContext(
     return caller && readValue(caller);
   }
 
-  const send = (effect: unknown, input: unknown): void => post(effect, input);
+  function send(effect: unknown, input: unknown, extra?: unknown): void {
+    checkNoOptions('send', extra);
+    post(effect, input);
+  }
+
   // A program of release 0.5.0 may store, clone or compare its context. So it is a plain object that lists only `now`.
   const context = { now };
   Object.defineProperty(context, ADDED, { value: { after, at, cancel, send, call, getCaller, isOwn } });
