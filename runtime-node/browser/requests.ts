@@ -66,7 +66,7 @@ export function connect(endpoints: readonly string[], token: Token, timeoutMs: n
       headers: {
         ...(post && { 'content-type': 'application/json' }),
         ...(post?.key !== undefined && { 'idempotency-key': post.key }),
-        ...(bearer !== undefined && { authorization: `Bearer ${bearer}` }),
+        ...(bearer !== undefined && { authorization: `Bearer ${String(bearer).trim()}` }),
       },
       ...(signal && { signal }),
     });

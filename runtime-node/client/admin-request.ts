@@ -109,7 +109,7 @@ export async function requestNode<Answer>(
 
 /** @throws TypeError */
 export function checkAdminKey(key: string | undefined): void {
-  const problem = key === undefined ? undefined : problemWithAdminKey(key);
+  const problem = key === undefined ? undefined : problemWithAdminKey(key.trim());
   if (problem !== undefined) throw new TypeError(`adminApiKey: ${problem}`);
 }
 
@@ -125,7 +125,7 @@ async function tryNodes<Answer>(
     method,
     connections,
     ...(body && { body: JSON.stringify(body) }),
-    ...(isChange && adminApiKey !== undefined && { headers: { [ADMIN_KEY_HEADER]: adminApiKey } }),
+    ...(isChange && adminApiKey !== undefined && { headers: { [ADMIN_KEY_HEADER]: adminApiKey.trim() } }),
     ...signalOf(signal),
   };
   const problems = new Map<string, string>();

@@ -11,6 +11,7 @@ import {
 } from './admin-request.js';
 import { refusedAnswer } from '../protocol/retention-answers.js';
 import { ANY, refuseUnknown, type Known } from '../../core/machine/known-options.js';
+import { TEXT } from '../../core/machine/value-checks.js';
 import { CONNECTION } from './common/client-options.js';
 
 /** The nodes, the timeout and the credentials for a request about members or leaders. */
@@ -48,7 +49,7 @@ export interface MembersChange {
   readonly priorities?: readonly { readonly nodeId: number; readonly priority: number }[];
 }
 
-const REQUEST: Known<ClusterRequest> = { ...CONNECTION, adminApiKey: ANY };
+const REQUEST: Known<ClusterRequest> = { ...CONNECTION, adminApiKey: TEXT };
 const CHANGE: Known<MembersChange> = {
   add: [{ nodeId: ANY, endpoint: ANY, role: ANY }],
   promote: ANY,

@@ -99,13 +99,15 @@ describe('a node with admin keys', () => {
     const change = { priorities: [{ nodeId: 1, priority: 5 }] };
 
     const refused = await changeMembers(ask, change);
-    const done = await changeMembers({ ...ask, adminApiKey: NEW }, change);
+    const done = await changeMembers({ ...ask, adminApiKey: `\uFEFF${NEW}\r\n` }, change);
 
     expect(refused).toMatchObject({
       answer: { refusal: 'Unauthorized', reason: expect.stringContaining('adminApiKey') },
     });
     expect(done).toMatchObject({ answer: { outcome: 'Done' } });
-    await expect(changeMembers({ ...ask, adminApiKey: `${NEW}\n` }, change)).rejects.toThrow('printable');
+    await expect(changeMembers({ ...ask, adminApiKey: `${NEW}\n${NEW}` }, change)).rejects.toThrow(
+      'printable',
+    );
   });
 });
 
