@@ -29,6 +29,11 @@ export class NotStorable extends Error {
   }
 }
 
+/** The code of the refusal of a request that cannot be encoded. */
+export function codeOfUnsendable(error: unknown): 'limitReached' | 'invalidInput' {
+  return error instanceof NotStorable && error.isTooLarge ? 'limitReached' : 'invalidInput';
+}
+
 /** @throws NotStorable */
 export function encodeWithin(value: unknown, name: string, maxBytes: number, remedy: string): string {
   let text: string | undefined;

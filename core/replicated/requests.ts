@@ -25,7 +25,7 @@ import {
   usesResults,
   wallOfMajority,
 } from './leading.js';
-import { encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
+import { codeOfUnsendable, encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
 import { expectSilence } from './long-turns.js';
 import { describeMembers, handOver, handOverTo } from './members.js';
 import { mend } from './mending.js';
@@ -77,7 +77,7 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   try {
     text = encodeWithin(whole, 'the request', MAX_REQUEST_BYTES, 'send less at once');
   } catch (error) {
-    return reply(refused('invalidInput', (error as Error).message));
+    return reply(refused(codeOfUnsendable(error), (error as Error).message));
   }
   // The caller does not count for the limit.
   if (caller !== undefined && usesResults(work))

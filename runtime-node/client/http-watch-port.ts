@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 
 import { WatchCode, type WatchFrame } from '../../core/watches/frames.js';
 import { createEventReader } from './event-stream.js';
-import { headersOf, nodeTlsOf, type ConnectionOptions } from './common/http-connections.js';
+import { headersOf, nodeTlsOf, reasonOf, type ConnectionOptions } from './common/http-connections.js';
 import { messageIn, parseObject, type Fields } from './common/json-body.js';
 import { frameIn, holdAnswerIn, holdFields, watchFields } from './rest-watch.js';
 import type { WatchPort } from './watch-port.js';
@@ -46,8 +46,8 @@ export function createHttpWatchPort(
         },
       );
       sent.on('timeout', () => sent.destroy(new Error(`no answer within ${ANSWER_MS} ms`)));
-      sent.on('error', ({ message, code }: NodeJS.ErrnoException) =>
-        reject(new Error(`${url.origin}: ${message || code}`)),
+      sent.on('error', (error: NodeJS.ErrnoException) =>
+        reject(new Error(`${url.origin}: ${reasonOf(error) || error.code}`)),
       );
       sent.end(JSON.stringify(body));
     });

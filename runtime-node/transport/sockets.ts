@@ -59,6 +59,8 @@ export function reset(socket: Socket): void {
   if (!socket.destroyed) (carriers.get(socket) ?? socket).resetAndDestroy();
 }
 
+const CLOSED_BY_PEER = ['ECONNRESET', 'EPIPE', 'ERR_SSL_UNEXPECTED_EOF_WHILE_READING'];
+
 /** Creates a server that is not listening yet. Only trusted sockets reach `accepted`. */
 export function createListener(
   handshake: Handshake | undefined,
@@ -82,12 +84,17 @@ export function createListener(
     },
   );
   handshake.renew?.(server);
-  server.on('tlsClientError', ({ code }: NodeJS.ErrnoException, socket) =>
-    refuse(
-      socket,
-      `the TLS handshake failed (${code}). All nodes need the same --node-secret-file, or all need --node-thumbprints, or all --node-ca`,
-    ),
-  );
+  server.on('tlsClientError', ({ code = '' }: NodeJS.ErrnoException, socket) => {
+    // The other side has left, as a node does when it dials again. If it has a reason, that is in its own log.
+    if (CLOSED_BY_PEER.includes(code)) socket.destroy();
+    else if (code === 'ERR_TLS_HANDSHAKE_TIMEOUT')
+      refuse(socket, `it did not finish the TLS handshake within ${HANDSHAKE_TIMEOUT_MS} ms`);
+    else
+      refuse(
+        socket,
+        `the TLS handshake failed (${code}). All nodes need --certs or --node-ca, or all the same --node-secret-file, or all --node-thumbprints`,
+      );
+  });
   server.on('connection', (carrier: Socket) => {
     const name = nameOf(carrier);
     pending.set(

@@ -78,7 +78,8 @@ function cleanFlag(command: Command, option: Option): void {
     const value = cleanValue(given);
     if (isSwitch(option) && OFF.test(value)) return IS_OFF as T;
     if (option.optional && ON.test(value)) return true as T;
-    const problem = problemWith(given, value);
+    const isEmptyPath = value === '' && /<(?:file|folder)>/.test(option.flags);
+    const problem = isEmptyPath ? 'is empty: give it a path, or leave it out.' : problemWith(given, value);
     if (problem !== undefined) {
       const name = `--${option.name()}${envVar === undefined ? '' : ` (${envVar})`}`;
       refuseArguments(command, `${name} ${problem}`);

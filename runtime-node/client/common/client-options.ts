@@ -1,7 +1,7 @@
 /** The options of the clients. Those of machines and replicated services take a part of them. */
 
 import { ANY, type Known } from '../../../core/machine/known-options.js';
-import { FLAG, FUNCTION, NUMBER, TEXT } from '../../../core/machine/value-checks.js';
+import { FLAG, FUNCTION, mustBe, NUMBER, TEXT } from '../../../core/machine/value-checks.js';
 import type { TlsOptions } from './http.js';
 
 /** The options of `createClient`. */
@@ -38,7 +38,7 @@ const TLS: Known<TlsOptions> = { ca: ANY, insecure: FLAG, cert: ANY, key: ANY };
 
 /** The options that the clients of all kinds of cluster take. */
 export const CONNECTION: Known<Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'>> = {
-  endpoints: ANY,
+  endpoints: mustBe("an array of base URLs, such as ['http://127.0.0.1:2070']", Array.isArray),
   tls: TLS,
   token: TEXT,
   timeoutMs: NUMBER,

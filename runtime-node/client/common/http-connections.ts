@@ -11,7 +11,7 @@ import {
 } from 'node:tls';
 
 import { PROMPT_REFUSAL } from '../../support/prompt-refusal.js';
-import { readCertificates, trustedPem } from '../../tls/pem-files.js';
+import { isPem, readCertificates, trustedPem } from '../../tls/pem-files.js';
 import { problemWithToken } from '../../support/token-text.js';
 import { AVOIDED_MS } from './healthy-node.js';
 import { createAnswerReader, type AnswerReader, type HttpAnswer, type TakePiece } from './http-answer.js';
@@ -33,12 +33,16 @@ export interface ConnectionOptions extends TlsOptions {
 }
 
 /** @throws TypeError for a token that cannot be sent. */
-export function headersOf({ token }: ConnectionOptions): Readonly<Record<string, string>> {
+export function headersOf(options: ConnectionOptions): Readonly<Record<string, string>> {
+  // A token from a file ends with a line break. `trim` removes a byte order mark too.
+  const token = options.token?.trim();
   if (token === undefined) return {};
   const problem = problemWithToken(token);
   if (problem !== undefined) throw new TypeError(`token: ${problem}`);
   return { authorization: `Bearer ${token}` };
 }
+
+const NOT_A_PATH = "Give the content of the file, not its path: readFileSync(path, 'utf8')";
 
 /** @throws TypeError for a certificate that cannot be used. */
 export function nodeTlsOf({ ca, insecure, cert, key }: TlsOptions): NodeTlsOptions {
@@ -52,18 +56,20 @@ export function nodeTlsOf({ ca, insecure, cert, key }: TlsOptions): NodeTlsOptio
     createSecureContext({ cert, key });
   } catch (error) {
     throw new TypeError(
-      `tls: cert and key must be a certificate and its own private key, as PEM (${(error as Error).message})`,
+      `tls: cert and key must be a certificate and its own private key, as PEM (${(error as Error).message}). ${NOT_A_PATH}`,
       { cause: error },
     );
   }
   return { ...trust, cert, key };
 }
 
-/** A certificate that cannot be parsed is passed on unchanged; Node ignores it. */
+/** A damaged certificate is passed on unchanged; Node ignores it, and may use others in the same text. @throws TypeError */
 function trusted(pem: string): readonly string[] {
   try {
     return readCertificates(Buffer.from(pem)).map(trustedPem);
-  } catch {
+  } catch (error) {
+    if (pem.length > 0 && !isPem(Buffer.from(pem)))
+      throw new TypeError(`tls.ca holds no certificate. ${NOT_A_PATH}`, { cause: error });
     return [pem];
   }
 }
@@ -261,12 +267,14 @@ function isAboutTls(error: Error): boolean {
 }
 
 /** When several addresses fail at once, Node's combined error has an empty message. */
-function reasonOf(error: Error): string {
+export function reasonOf(error: Error): string {
   if (error instanceof AggregateError) return error.errors.map((part: Error) => part.message).join('; ');
   const code = codeOf(error);
   if (UNTRUSTED.includes(code)) {
     return `its certificate is of no authority that is trusted here (${error.message}); name the authority with tls.ca (--ca)`;
   }
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return `its certificate is not for this host (${error.message}); use a host that it names, or add this one with \`wavetank certs --hosts\` and give the nodes their new certificates`;
   // The server does not speak TLS, and misread the handshake.
   if (NO_TLS.includes(code)) return `the server does not speak TLS: is it http instead of https? (${code})`;
   return error.message;

@@ -4,7 +4,7 @@ import { readValue } from '../../../core/data/tagged-json.js';
 import type { Added } from '../../../core/machine/added.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import type { ReplicatedTypes } from '../../../core/replicated/client-types.js';
-import { encodeWithin } from '../../../core/replicated/limits.js';
+import { codeOfUnsendable, encodeWithin } from '../../../core/replicated/limits.js';
 import type { Answer, Outcome } from '../../../core/replicated/protocol.js';
 import { CALL, invalidOption, type CallOptions } from '../common/call-options.js';
 import { CONNECTION, type ClientOptions } from '../common/client-options.js';
@@ -242,7 +242,7 @@ function encode(operation: string, value: unknown, name: string): string {
     readValue(text, DEEPEST);
     return text;
   } catch (error) {
-    throw new WavetankError({ operation, code: 'invalidInput', reason: (error as Error).message });
+    throw new WavetankError({ operation, code: codeOfUnsendable(error), reason: (error as Error).message });
   }
 }
 

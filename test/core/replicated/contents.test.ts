@@ -227,5 +227,5 @@ it('each request is refused with a reason or answered, and none is that of an op
     }),
     { numRuns: 1_000 },
   );
-  expect(cluster.ask({ command: 'x'.repeat(2 << 20) })).toMatchObject({ code: 'invalidInput' });
+  expect(cluster.ask({ command: 'x'.repeat(2 << 20) })).toMatchObject({ code: 'limitReached' });
 });

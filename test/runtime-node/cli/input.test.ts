@@ -67,6 +67,11 @@ describe('a variable or a flag', () => {
     expect(() => flagsOf({ [name]: '""\r' }, '--allow-unauthenticated')).toThrow(`WAVETANK_${name} is empty`);
   });
 
+  it.each(['--certs', '--access-file', '--system', '--data'])('is refused as an empty path: %s', (flag) => {
+    for (const empty of ['', ' ', '""'])
+      expect(() => flagsOf({}, flag, empty)).toThrow(new RegExp(`${flag} .*is empty`));
+  });
+
   it('may be empty if another one gives the protection', () => {
     const flags = flagsOf(
       { ACCESS_FILE: '', TLS_PFX: '', NODE_CA: '', CERTS: 'certs' },

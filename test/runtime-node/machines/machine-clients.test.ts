@@ -125,6 +125,8 @@ it('a client sends the input of a schema, and `apply` gets its output', async ()
   await using client = createReplicatedClient(system, { endpoints: await serve(system, 1), timeoutMs });
 
   expect((await client.send({})) satisfies number).toBe(2);
+  // @ts-expect-error -- the size is refused before the type
+  await expect(client.send({ by: 'x'.repeat(2_200_000) })).rejects.toMatchObject({ code: 'limitReached' });
   // @ts-expect-error the schema takes a number
   await expect(client.send({ by: '1' })).rejects.toMatchObject({ code: 'invalidInput' });
 });

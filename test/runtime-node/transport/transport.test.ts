@@ -509,6 +509,16 @@ describe('nodes that authenticate each other', () => {
     },
   );
 
+  it('do not blame their settings when a peer leaves during the handshake', async () => {
+    const a = await openPeer(1, {}, { auth: secret('a') });
+    const leaving = connect(a.transport.address).resume().end();
+    await new Promise((resolve) => leaving.once('close', resolve));
+
+    stranger(a.transport.address, Buffer.from('this is no TLS'));
+
+    expect((await a.log.waitFor('closed a connection')).message).toContain('handshake failed (ERR_SSL_');
+  });
+
   it.each([
     ['another secret', secret('a'), secret('b'), 'handshake failed'],
     ['no secret', secret('a'), undefined, 'handshake failed'],

@@ -1,13 +1,15 @@
 /** Tokens and client certificates: the error for each bad one, renewal without a restart, and what the audit log says. */
 
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:tls';
+import type { AddressInfo } from 'node:net';
+import { connect, createServer } from 'node:tls';
 
 import { status } from '@grpc/grpc-js';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest';
 
-import { changeMembers, createClient } from '../../../../runtime-node/index.js';
+import { changeMembers, createClient, listMembers } from '../../../../runtime-node/index.js';
 import { issueForClient, issueForNode } from '../../../../runtime-node/tls/issue.js';
 import { until } from '../../support/lone-server.js';
 import {
@@ -160,10 +162,37 @@ describe('a client certificate', async () => {
 
   it.each([
     [{ token: 'two\r\nlines' }, 'one word'],
+    [{ tls: { ca: 'certs/ca.crt' } }, 'the content of the file, not its path'],
+    [{ tls: { cert: 'certs/a.crt', key: 'certs/a.key' } }, 'the content of the file, not its path'],
+    [{ endpoints: 'http://127.0.0.1:2070' as never }, 'endpoints must be an array of base URLs'],
     [{ tls: { cert: alice.cert } }, 'belong together'],
     [{ tls: { cert: alice.cert, key: AUTHORITY.key } }, 'its own private key'],
   ])('or token that cannot be used is refused by the client at once: %#', (options, reason) => {
     expect(() => createClient({ endpoints: [node.url], ...options })).toThrow(reason);
+  });
+});
+
+describe('a client', () => {
+  const saved = (text: string): string => `\uFEFF${text.replaceAll('\n', '\r\n')}\r\n`;
+
+  it.each([
+    { token: saved(tokenOf('alice')), tls: { ca: saved(AUTHORITY.cert) } },
+    { tls: { ca: saved(AUTHORITY.cert), cert: saved(alice.cert), key: saved(alice.key) } },
+  ])('takes files as an editor saves them: %#', async (options) => {
+    const listed = await listMembers({ endpoints: [node.url], timeoutMs: 60_000, ...options });
+
+    expect(listed).toMatchObject({ answer: { members: [{ nodeId: 1 }] } });
+  });
+
+  it('names the remedy for a host that the certificate lacks', async () => {
+    const issued = await issueForNode(AUTHORITY, 1, ['other.example'], YEAR);
+    const server = createServer(issued).listen(0, '127.0.0.1');
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    const endpoints = [`https://127.0.0.1:${(server.address() as AddressInfo).port}`];
+    await using client = createClient({ endpoints, tls: { ca: AUTHORITY.cert }, timeoutMs: 60_000 });
+
+    await expect(client.keys.getText('a')).rejects.toThrow('`wavetank certs --hosts`');
   });
 });
 
