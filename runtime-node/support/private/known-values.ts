@@ -7,6 +7,7 @@
 
 import { createHash } from 'node:crypto';
 import { addFilter, type Filter } from '../hiding.js';
+import { byteHider, listedBytes, revealedBytes } from './private-bytes.js';
 import {
   pieceHider,
   revealedPieces,
@@ -75,7 +76,7 @@ export class KnownValues implements Filter {
   }
 
   readonly notice = (text: string): boolean => {
-    for (const [name, value] of this.shell.takeFrom(text))
+    for (const [name, value] of this.shell.takeFrom(`${text}\n${listedBytes(text)}`))
       if (!this.#entries().some((known) => known.value === value && known.privacy !== 'public'))
         this.add([[name, value]], 'private');
     return this.#hasPrivate;
@@ -133,7 +134,7 @@ export class KnownValues implements Filter {
         [hashed, value],
       ]),
     );
-    return revealed(revealedPieces(text, values), values);
+    return revealed(revealedPieces(revealedBytes(text, values), values), values);
   };
 
   #entries(): readonly { name: string; hashed: string; value: string; privacy: Privacy }[] {
@@ -169,7 +170,8 @@ export class KnownValues implements Filter {
     }
     const signatures = [...this.#cutTokens.values()].flatMap((source) => source ?? []);
     const hidePieces = pieceHider([...sourcesOfValues(values, isCommon), ...signatures], isPublic);
-    return (text) => hidePieces(hideWhole(text));
+    const hideBytes = byteHider(new Map([...values].filter(([, value]) => !isCommon(value))));
+    return (text) => hidePieces(hideWhole(hideBytes(text)));
   }
 }
 

@@ -1,4 +1,5 @@
 import { createHmac } from 'node:crypto';
+import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { KnownValues } from '../../../runtime-node/support/private/known-values.js';
@@ -106,6 +107,7 @@ it.each([
   ['as it is', `Bearer ${KEY}`],
   ['shortened', `Bearer ${KEY.slice(0, 17)}…`],
   ['in a Basic login', btoa(`ann:${KEY}`)],
+  ['as bytes', inspect(Buffer.from(KEY))],
   [
     'as the key of a token',
     `eyJhbGc.eyJzdWI.${createHmac('sha256', KEY).update('eyJhbGc.eyJzdWI').digest('base64url')}`,
@@ -133,4 +135,53 @@ it('paths, standard variables, seeds and the words of the code are no secrets of
   known.shell.noteCode('system.js', () => "name: 'my-own-shop'");
 
   expect(known.notice(`${Object.values(env).join(' ')} postgres://ann@db/shop`)).toBe(false);
+});
+
+const LISTS: Readonly<Record<string, (bytes: Buffer) => string>> = {
+  'a Buffer': (bytes) => inspect({ bytes }),
+  'a Uint8Array': (bytes) => inspect({ bytes: new Uint8Array(bytes) }),
+  'the JSON of a Buffer': (bytes) => JSON.stringify(bytes),
+  'indented JSON within JSON': (bytes) => JSON.stringify(JSON.stringify(bytes, null, 2)),
+  'the JSON of a Uint8Array': (bytes) => JSON.stringify(new Uint8Array(bytes)),
+};
+
+it.each(Object.entries(LISTS))(
+  'the bytes of a value are hidden in %s, also where Node cuts it',
+  (_, show) => {
+    const known = knowing({ KEY });
+    const ofKey = new Set([...Buffer.from(KEY)].flatMap((byte) => [String(byte), byte.toString(16)]));
+
+    for (const before of [0, 3, 40, 90]) {
+      const text = show(Buffer.concat([Buffer.alloc(before), Buffer.from(KEY)]));
+      const hidden = known.hide(text);
+
+      const rest = hidden.replace(/<private[^>]*>|"\d+":|\(\d+\)|\d+ more/g, ' ').split(/\W+/);
+      expect(
+        rest.filter((word) => ofKey.has(word)),
+        hidden,
+      ).toEqual([]);
+      expect(known.reveal(hidden)).toBe(text);
+    }
+  },
+);
+
+it('filling in the marks gives any list of bytes again', () => {
+  const secret = fc.uint8Array({ minLength: 12, maxLength: 60 });
+  const encoding = fc.constantFrom<BufferEncoding>('hex', 'base64', 'base64url');
+
+  fc.assert(
+    fc.property(
+      secret,
+      encoding,
+      fc.uint8Array(),
+      fc.constantFrom(...Object.values(LISTS)),
+      (key, as, other, show) => {
+        const known = knowing({ KEY: Buffer.from(key).toString(as) });
+        const text = show(Buffer.concat([other, key, other]));
+
+        expect(known.hide(text)).toContain('<private:KEY');
+        expect(known.reveal(known.hide(text))).toBe(text);
+      },
+    ),
+  );
 });

@@ -27,6 +27,8 @@ function project(more: Readonly<Record<string, string>> = {}) {
       require('node:http').createServer((request, response) => {
         require('node:fs').appendFileSync('log', process.env.DOOR, { flush: true });
         console.log('got', request.headers.key);
+        const bytes = Buffer.from(request.headers.key);
+        if (count === 19) console.log({ bytes, list: new Uint8Array(bytes) }, JSON.stringify(bytes));
         if (++count === 20) throw new Error('the keys are ' + request.headers.key + ' and ' + process.env.DOOR);
         response.end(process.env.DOOR);
       }).listen(80);`,
@@ -56,11 +58,17 @@ function project(more: Readonly<Record<string, string>> = {}) {
   return { cwd, node, wavetank, read };
 }
 
-/** Pieces of the secrets, also in base64. */
+/** Pieces of the secrets, also in base64 and as bytes. */
 function leaksIn(text: string): readonly string[] {
   return [OF_SHELL, OF_FILE]
     .flatMap((secret) => Array.from({ length: secret.length - 8 }, (_, from) => secret.slice(from, from + 9)))
-    .flatMap((piece) => [piece, btoa(piece)])
+    .flatMap((piece) => [
+      piece,
+      btoa(piece),
+      Buffer.from(piece).toString('hex').replace(/..\B/g, '$& '),
+      Buffer.from(piece).join(),
+      Buffer.from(piece).subarray(0, 4).join(', '),
+    ])
     .filter((piece) => text.includes(piece));
 }
 

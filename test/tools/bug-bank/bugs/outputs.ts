@@ -36,7 +36,11 @@ export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'cut-value-shown',
       'a private value is shown where it was cut',
-      edit('runtime-node/support/private/known-values.ts', 'hidePieces(hideWhole(text))', 'hideWhole(text)'),
+      edit(
+        'runtime-node/support/private/known-values.ts',
+        'hidePieces(hideWhole(hideBytes(text)))',
+        'hideWhole(hideBytes(text))',
+      ),
     ),
     bug(
       'cut-signature-shown',
