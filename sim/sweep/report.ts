@@ -5,6 +5,7 @@
 
 import { gapsOfComparison, mergeComparisons, type ComparisonSummary } from './comparison-summary.js';
 import { keyOf } from '../system/accept.js';
+import { nameOf, untestedText } from '../system/findings/finding.js';
 import { IMPURE } from '../system/guard.js';
 import { addOutcomes, type Outcome } from '../system/outcome.js';
 import { ENOUGH_SEEDS } from '../system/property.js';
@@ -252,7 +253,8 @@ export function failureOfSeed({ report, divergence }: SeedResult): SweepFailure 
 
 function whyUndecided(report: Report): string {
   if (isVacuous(report)) return VACUOUS;
-  return report.uncalled === undefined ? 'undecided' : 'a check is never called';
+  const [first] = report.findings ?? [];
+  return first === undefined ? 'undecided' : nameOf(first);
 }
 
 /**
@@ -428,6 +430,7 @@ export function neverReached(report: SweepReport): readonly string[] {
 export function untestedBy(report: SweepReport): readonly string[] {
   return [
     ...(report.uncalled ?? []),
+    ...(report.findings ?? []).filter(({ rule }) => rule !== 'a check is never called').map(untestedText),
     ...gapsOfComparison(report.comparison),
     ...gapsInEvidence(report),
     ...gapsByOperator(report),

@@ -7,10 +7,10 @@ import type { Fault } from '../scenario/scenario.js';
 import type { FurtherRounds } from '../workload/further-rounds.js';
 import type { Failure, Observer, World } from '../world/state.js';
 import type { Costs } from './costs.js';
+import type { Verdict } from './findings/kinds.js';
 import type { Outcome } from './outcome.js';
 
-/** The result of a run or a sweep. `unknown` is not a pass: it means, for example, that a checker ran out of its budget. */
-export type Verdict = 'valid' | 'invalid' | 'unknown';
+export type { Verdict };
 
 /** The clock and the coverage counter that the checks of a run may use. */
 export interface RunContext {

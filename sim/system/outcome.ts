@@ -1,5 +1,6 @@
 /** The counts and warnings of a run or a sweep, beside its verdict. The sum of several outcomes does not depend on their order. */
 
+import { addFindings, type Finding } from './findings/finding.js';
 import { addReads, type Read } from './reads.js';
 
 /** @opaque */
@@ -57,7 +58,9 @@ export interface Outcome {
   readonly remedies?: Readonly<Record<string, string>>;
   /** The kinds of fault that the definition rules out. */
   readonly switchedOff?: readonly string[];
-  /** Warnings for the user, although nothing failed. */
+  /** What our rules have noticed. A report keeps only the untested findings here, and has the advice in `warnings`. */
+  readonly findings?: readonly Finding[];
+  /** Advice for the user. It changes no verdict. */
   readonly warnings?: readonly string[];
   /** For programs: how the system was set up, such as which migrations ran. */
   readonly notes?: readonly string[];
@@ -103,6 +106,7 @@ export function addOutcomes(...all: readonly Outcome[]): Outcome {
   // These lists are the same in all runs of a system, so they need no sorting and no limit.
   const switchedOff = [...new Set(all.flatMap((each) => each.switchedOff ?? []))];
   const uncalled = [...new Set(all.flatMap((each) => each.uncalled ?? []))];
+  const findings = addFindings(all.flatMap((each) => each.findings ?? []));
   const notes = [...new Set(all.flatMap((each) => each.notes ?? []))];
   return {
     ...(requests && { requests }),
@@ -112,6 +116,7 @@ export function addOutcomes(...all: readonly Outcome[]): Outcome {
     ...(uncalled.length > 0 && { uncalled }),
     ...(remedies && { remedies: inOrder(remedies) }),
     ...(switchedOff.length > 0 && { switchedOff }),
+    ...(findings.length > 0 && { findings }),
     ...(warnings.length > 0 && { warnings }),
     ...(notes.length > 0 && { notes }),
   };

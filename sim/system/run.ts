@@ -27,45 +27,20 @@ import { nextTime } from '../world/event-queue.js';
 import { effectsOfFaults } from '../world/fault-effects.js';
 import { PropertyBroken, type Failure, type Observer, type World } from '../world/state.js';
 import { callAt, createWorld, runWorld, startNode } from '../world/world.js';
-import { acceptedAs, firstUnaccepted, warningsOfAccept, type FailureOptions } from './accept.js';
-import type { Costs } from './costs.js';
+import { firstUnaccepted, type FailureOptions } from './accept.js';
+import { concluded } from './findings/conclude.js';
 import { formOf } from './form-of.js';
 import { EXCEPTION } from './guard.js';
 import { LastingPhase, type Measured } from './lasting-phase.js';
 import type { FailureMessage } from './narration.js';
-import { addOutcomes, type Outcome } from './outcome.js';
+import { addOutcomes } from './outcome.js';
 import { withListeners, type RunListener, type RunSetup, type ToolContext } from './run-listener.js';
+import type { Report } from './run-report.js';
 import { asNamedBy, LIVENESS, stalledBy } from './stall.js';
 import { createStepCoverage } from './step-coverage.js';
 import type { AnySystem, System, RunHooks, Verdict } from './system.js';
 
-/** The result of one simulated run. */
-export interface Report extends Outcome {
-  readonly verdict: Verdict;
-  readonly seed: number;
-  /** The number of inputs that machines have received. */
-  readonly events: number;
-  /** Client operations, and how many of them were answered. */
-  readonly operations: number;
-  readonly answered: number;
-  readonly virtualMs: number;
-  /** A hash of all events and of the final states of all nodes. */
-  readonly hash: string;
-  /** The property that broke; undefined unless the verdict is `invalid`. */
-  readonly failure: Failure | undefined;
-  /** Why the verdict is `unknown`, or why a run that did not finish or test everything is still no failure. Otherwise undefined. */
-  readonly excuse: string | undefined;
-  /** @internal Why no request of the clients got an answer, if that is so. */
-  readonly vacuity?: string;
-  /** How often each fault was injected, and how often it had an effect. */
-  readonly felt: Readonly<Record<string, number>>;
-  /** How often each coverage point was reached. These are goals, kinds of step, and their combinations with faults. */
-  readonly reached: Readonly<Record<string, number>>;
-  /** For each check, by name: whether the run gave it anything to check. Absent if the system does not report this. */
-  readonly checked?: Readonly<Record<string, boolean>>;
-  /** Present for a system that `defineSystem` made. */
-  readonly costs?: Costs;
-}
+export type { Report };
 
 /** Callbacks that follow a simulated run. */
 export interface RunOptions<State, Message, Request, Answer, Stored> {
@@ -428,7 +403,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       ...(hooks.costs && !skipsCounts && { costs: hooks.costs() }),
       ...(ofPhase === undefined ? hooks.outcome?.() : addOutcomes(hooks.outcome?.() ?? {}, ofPhase)),
     };
-    const judged = withUncalled(withoutAccepted(whole, system.accept));
+    const judged = concluded(whole, system.accept);
     return { ...judged, failure: judged.failure && asNamedBy(scenario, judged.failure) };
   };
   return {
@@ -483,32 +458,6 @@ function failingAtThrow<S, M, Q, A, D>(machine: Machine<S, M, Q, A, D>): Machine
         throw new PropertyBroken(EXCEPTION, thrownInWords(error));
       }
     },
-  };
-}
-
-/** A run passes only if it has called each check that the user wrote. */
-function withUncalled(report: Report): Report {
-  const { verdict, uncalled } = report;
-  return verdict === 'valid' && uncalled !== undefined
-    ? { ...report, verdict: 'unknown', excuse: uncalled.join('\n') }
-    : report;
-}
-
-/** Turns the report of an accepted failure into a valid one. */
-function withoutAccepted(plain: Report, accept: FailureOptions['accept']): Report {
-  const { failure } = plain;
-  if (failure === undefined || accept === undefined) return plain;
-  const warnings = warningsOfAccept(accept, failure, Object.keys({ ...plain.checked, ...plain.judged }));
-  const report = { ...plain, ...addOutcomes({ warnings: [...(plain.warnings ?? []), ...warnings] }) };
-  const name = acceptedAs(accept, failure);
-  if (name === undefined) return report;
-  return {
-    ...report,
-    verdict: 'valid',
-    failure: undefined,
-    excuse: `the run ends at the accepted failure "${name}"`,
-    accepted: { ...report.accepted, [name]: 1 },
-    endedBy: { [name]: 1 },
   };
 }
 

@@ -6,7 +6,7 @@
 import { failureOfSeed, type SweepPlan } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { formOf } from '../../../sim/system/form-of.js';
-import type { RequestCounts } from '../../../sim/system/outcome.js';
+import type { Outcome, RequestCounts } from '../../../sim/system/outcome.js';
 import { runSystem } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { inOwnTask } from '../../support/own-task.js';
@@ -15,6 +15,7 @@ import { sweepHooksOf } from './hooks.js';
 
 export interface CalmRun {
   readonly warnings: readonly string[];
+  readonly findings?: NonNullable<Outcome['findings']>;
   readonly notes?: readonly string[];
   /** The server errors that this run's requests got. All counts are 0, because only the seeds' requests are counted. */
   readonly requests?: RequestCounts;
@@ -38,11 +39,11 @@ export async function runCalm(
   // Drawing a scenario of programs may itself need a run.
   const scenario = await inOwnTask(() => calm.storm(from));
   const report = await inOwnTask(() => runSystem(system, scenario));
-  const { warnings = [], notes = [] } = report;
+  const { warnings = [], findings = [], notes = [] } = report;
   const accepted = Object.fromEntries(Object.keys(report.accepted ?? {}).map((name) => [name, 0]));
   const failure = failureOfSeed({ report, rechecked: false, divergence: undefined });
   if (failure?.verdict !== 'invalid')
-    return { warnings, requests: serverErrorsIn(report.requests), accepted };
+    return { warnings, findings, requests: serverErrorsIn(report.requests), accepted };
   const { judgeCalmFailure } = sweepHooksOf(system);
   const judged = await judgeCalmFailure?.(system, { failure, report, scenario }, keepGoing);
   const endsSweep = judged?.endsSweep ?? false;

@@ -35,7 +35,7 @@ export type Again = (failure: SweepFailure) => string;
 export function sweepJson(report: SweepReport, again: Again): object {
   const { valid, invalid, unknown } = report.verdicts;
   // These fields are left out, because `warnings` and `untested` already have their results.
-  const { failures, reads: _, doubts: __, remedies: ___, uncalled: ____, ...rest } = report;
+  const { failures, reads: _, doubts: __, remedies: ___, uncalled: ____, findings: _____, ...rest } = report;
   const gaps = [...untestedBy(report), ...remediesOf(report)];
   return {
     verdict: verdictOf(report),

@@ -85,9 +85,9 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       'uncalled-check-passes',
       'a run is valid although a check is never called',
       edit(
-        'sim/system/run.ts',
-        'withUncalled(withoutAccepted(whole, system.accept))',
-        'withoutAccepted(whole, system.accept)',
+        'sim/system/findings/conclude.ts',
+        'sortFindings([...uncalled, ...findings], accept)',
+        'sortFindings(findings, accept)',
       ),
     ),
     bug(
