@@ -1,5 +1,6 @@
 /** `defineExercise`. Each stage becomes an ordinary system, made by `defineSystem` from its conditions and the student's machine. */
 
+import { LASTING_PROFILE } from '../../sim/faults/lasting-storms.js';
 import type { Scenario } from '../../sim/scenario/scenario.js';
 import { suggest } from '../../sim/scenario/shape.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
@@ -88,6 +89,11 @@ function stageSystem(
   ofSolution: Partial<AnyDefinition> & Pick<AnyDefinition, 'machine'>,
 ): AnySystem {
   const { nodes = [], paceMs = 0, profiles = [], maxEvents = DEFAULTS.maxEvents, scenario: change } = stage;
+  // A stage judges only what it names. Only this profile has lasting faults, so no other is judged by their laws.
+  if (profiles.includes(LASTING_PROFILE) && stage.assumes?.lastingFaults === undefined)
+    throw new Error(
+      `the profile "${LASTING_PROFILE}" needs the faults that a solution must survive. Add \`assumes: { lastingFaults: ['down'] }\`, or \`true\` for all`,
+    );
   const given = DEFINITION_FIELDS.filter((field) => stage[field] !== undefined);
   const system = defineSystem({
     name: `${exercise}/${slugOf(stage.name)}`,

@@ -12,6 +12,7 @@ import { printable } from '../support/terminal.js';
 import type { ExerciseStage } from './exercise.js';
 import { exerciseFileOf, HANDED_OUT } from './folder.js';
 import { LOADS, RUNS, type GraderJob, type GraderWord } from './grader-words.js';
+import { NoGrade } from './no-grade.js';
 import { gradeOf, storyOf, type Grade, type StageFailure } from './result.js';
 
 /** The options of `grade`. They are the flags of `wavetank grade`. */
@@ -58,7 +59,8 @@ const LAST_OUTPUT_MS = 2_000;
  * Runs a solution in the stages of an exercise. A failed stage is a part of the result, and no error.
  *
  * @param solution the path of its file.
- * @throws Error if a file is missing, or if the exercise or an option is wrong.
+ * @throws Error if a file is missing, if the exercise or an option is wrong, or if there is no grade for a reason that is not
+ * the solution's.
  */
 export function grade(solution: string, options: GradeOptions = {}): Promise<Grade> {
   return gradeWithin(PROCESS_LIMITS, solution, options);
@@ -199,6 +201,9 @@ function runGrader(
         progress.story = word.text;
         awaitsStory = false;
         return enter('stage');
+      case 'no grade':
+        error = new NoGrade(word.reason);
+        return;
       case 'error':
         error = word.isOwnFault ? asOwnFault(word.message) : new Error(word.message);
     }

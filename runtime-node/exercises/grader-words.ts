@@ -19,8 +19,8 @@ export interface GraderJob {
 }
 
 /**
- * The grader's messages, in this order. `graded` comes for each stage, and `story` at most once. After `unloadable` or `error`
- * nothing follows.
+ * The grader's messages, in this order. `graded` comes for each stage, and `story` at most once. After `unloadable`, `no grade` or
+ * `error` nothing follows.
  */
 export type GraderWord =
   | { readonly type: 'exercise'; readonly name: string; readonly stages: readonly ExerciseStage[] }
@@ -28,4 +28,5 @@ export type GraderWord =
   | { readonly type: 'loaded' }
   | { readonly type: 'graded'; readonly failure: StageFailure | undefined }
   | { readonly type: 'story'; readonly text: string }
+  | { readonly type: 'no grade'; readonly reason: string }
   | { readonly type: 'error'; readonly message: string; readonly isOwnFault: boolean };

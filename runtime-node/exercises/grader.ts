@@ -10,6 +10,7 @@ import type { Exercise, ExerciseStage } from './exercise.js';
 import { explainStage, writeStageFile } from './explain.js';
 import { loadExercise } from './folder.js';
 import { LOADS, RUNS, type GraderJob, type GraderWord } from './grader-words.js';
+import { NoGrade } from './no-grade.js';
 import { limitedSystem, runStage, type FailedStage } from './stage.js';
 
 const job = JSON.parse(process.argv[2] ?? '') as GraderJob;
@@ -50,7 +51,7 @@ async function gradeStages(exercise: Exercise, stages: readonly ExerciseStage[])
     try {
       failed = runStage(system, stage, job.from, warnOnce);
     } catch (error) {
-      if (ownFaultIn(error) !== undefined) throw error;
+      if (error instanceof NoGrade || ownFaultIn(error) !== undefined) throw error;
       failed = { failure: { property: RUNS, detail: thrownInWords(error) } };
     }
     await say({ type: 'graded', failure: failed?.failure });
@@ -76,7 +77,8 @@ try {
   await gradeStages(exercise, stages);
 } catch (error) {
   const fault = ownFaultIn(error);
-  await say({ type: 'error', message: reasonOf(fault ?? error), isOwnFault: fault !== undefined });
+  if (error instanceof NoGrade) await say({ type: 'no grade', reason: error.message });
+  else await say({ type: 'error', message: reasonOf(fault ?? error), isOwnFault: fault !== undefined });
 }
 // Flush the output and exit explicitly, because a timer or socket of the solution could keep the process alive.
 process.stdout.write('', () => process.exit(0));

@@ -1,24 +1,31 @@
 /**
- * Runs one stage in this thread. The runs are those of `check`, and end with the first that is not valid.
+ * Runs one stage in this thread. The runs are those of `check`, and the kinds of their findings decide:
  *
- * A valid sweep is not enough for the points: a solution that answers nothing breaks no safety property. So the clients must get answers,
- * and each check must have had something to look at.
+ * - What is broken costs the points. A stage also demands that the clients get answers, and that each check has something to look at,
+ *   because a solution that answers nothing breaks no safety property.
+ * - What is untested is a fault of the exercise or a limit of ours. Unless another run is broken, there is no grade.
+ * - Advice is printed.
  */
 
 import type { Operation } from '../../sim/check/linearizability/history.js';
+import type { Scenario } from '../../sim/scenario/scenario.js';
 import { runSampled } from '../../sim/sweep/purity-sample.js';
 import { beginSweep, createTally, neverChecked, neverReached } from '../../sim/sweep/report.js';
 import { ALL_PROFILES, scenarioOfSeed } from '../../sim/system/choose-profile.js';
+import { finding, kindOf, type Finding } from '../../sim/system/findings/finding.js';
+import { verdictOfKinds } from '../../sim/system/findings/kinds.js';
 import type { AnyRunListener } from '../../sim/system/run-listener.js';
 import { VACUOUS } from '../../sim/system/run.js';
 import type { AnySystem } from '../../sim/system/system.js';
-import type { Finding } from '../simulator/sweep/failure-files.js';
+import type { Finding as FailedRun } from '../simulator/sweep/failure-files.js';
 import { withStepLimit } from '../simulator/sweep/step-limit.js';
 import { RECHECK_PERCENT } from '../simulator/sweep/task.js';
 import { withModuleVariables } from '../simulator/sweep/variables/reachable.js';
+import { reasonOf } from '../support/reason.js';
 import { packageVersion } from '../support/version.js';
 import type { Exercise, ExerciseStage } from './exercise.js';
 import { GENERAL_HINTS, hintFor } from './hints.js';
+import { NoGrade } from './no-grade.js';
 import type { StageFailure } from './result.js';
 import { fixedSeedsOf } from './seeds.js';
 
@@ -35,7 +42,7 @@ const SILENCE_HINT =
 export interface FailedStage {
   readonly failure: StageFailure;
   /** The run that broke a property. Absent if the failure has no story. */
-  readonly finding?: Finding;
+  readonly finding?: FailedRun;
 }
 
 type History = readonly Operation<unknown, unknown>[];
@@ -44,12 +51,32 @@ export function limitedSystem(exercise: Exercise, stage: ExerciseStage, solution
   return withStepLimit(withModuleVariables(exercise.systemOf(stage.name, solution)), STEP_LIMIT_MS);
 }
 
-/** Undefined if the solution earns the points. */
+/** Undefined if the solution earns the points. @throws NoGrade */
 export function runStage(
   system: AnySystem,
   stage: ExerciseStage,
   from: number,
   warn?: (text: string) => void,
+): FailedStage | undefined {
+  const untested: Finding[] = [];
+  const failed = firstFailure(system, stage, from, { untested, warn });
+  const verdict = verdictOfKinds([...(failed ? (['broken'] as const) : []), ...untested.map(kindOf)]);
+  if (verdict === 'unknown')
+    throw new NoGrade(`the stage "${stage.name}" has no verdict: ${untested[0]?.text}`);
+  return failed;
+}
+
+/** Takes what the runs notice, except for a failure. */
+interface Notes {
+  readonly untested: Finding[];
+  readonly warn: ((text: string) => void) | undefined;
+}
+
+function firstFailure(
+  system: AnySystem,
+  stage: ExerciseStage,
+  from: number,
+  { untested, warn }: Notes,
 ): FailedStage | undefined {
   const answers = new AnswerCounts();
   const failed = (failure: StageFailure): FailedStage => {
@@ -59,7 +86,7 @@ export function runStage(
     return { failure: { ...failure, ...(hint !== '' && { hint }) } };
   };
   const runSeed = (seed: number, first: number, tally: Tally): FailedStage | undefined => {
-    const scenario = scenarioOfSeed(system, seed);
+    const scenario = drawScenario(system, stage, seed);
     let history = (): History => [];
     const listener: AnyRunListener = {
       begun: (_world, hooks) => void (history = () => hooks.history?.() ?? []),
@@ -77,15 +104,20 @@ export function runStage(
     if (verdict === 'invalid')
       return { ...failed({ property, detail, seed }), finding: { failure, report, scenario } };
     const { maxEvents } = scenario.budgets;
-    if (report.events <= maxEvents)
-      return failed({ property: property === VACUOUS ? ANSWERED : EXERCISED, detail, seed });
-    return failed({
-      property: FEW_EVENTS,
-      detail:
-        `The nodes got more than ${maxEvents} messages, timers and requests in the first ${report.virtualMs} ms. ` +
-        'Look for messages that cause each other without end, and for very short timers.',
-      seed,
-    });
+    if (report.events > maxEvents)
+      return failed({
+        property: FEW_EVENTS,
+        detail:
+          `The nodes got more than ${maxEvents} messages, timers and requests in the first ${report.virtualMs} ms. ` +
+          'Look for messages that cause each other without end, and for very short timers.',
+        seed,
+      });
+    if (property === VACUOUS) return failed({ property: ANSWERED, detail, seed });
+    if (report.verdict === 'valid') return failed({ property: EXERCISED, detail, seed });
+    untested.push(
+      ...(report.findings ?? [finding('a run of a stage is undecided', `in seed ${seed}, ${detail}`)]),
+    );
+    return undefined;
   };
   const tally = tallyOf(system, stage, from);
   for (let seed = from; seed < from + stage.seeds; seed += 1) {
@@ -96,7 +128,8 @@ export function runStage(
   if (unanswered !== undefined) return failed({ property: ANSWERED, ...unanswered });
   const sweep = tally.report(0);
   const idle = [...neverChecked(sweep), ...neverReached(sweep)];
-  if (idle.length > 0)
+  // An undecided run may be the one in which a check had something to look at.
+  if (idle.length > 0 && untested.length === 0)
     return failed({ property: EXERCISED, detail: `No run got as far as: ${idle.join(', ')}.` });
   // The fixed seeds come last, and count for no share. So they change a grade only if one of them fails.
   const ofFixed = tallyOf(system, stage, 1);
@@ -105,6 +138,15 @@ export function runStage(
     if (broken !== undefined) return broken;
   }
   return undefined;
+}
+
+/** The solution has no part in this, so an error is the exercise's. */
+function drawScenario(system: AnySystem, { name }: ExerciseStage, seed: number): Scenario {
+  try {
+    return scenarioOfSeed(system, seed);
+  } catch (cause) {
+    throw new NoGrade(`the stage "${name}" has no scenario for seed ${seed}: ${reasonOf(cause)}`, { cause });
+  }
 }
 
 type Tally = ReturnType<typeof createTally>;

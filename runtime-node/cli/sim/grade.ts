@@ -10,8 +10,9 @@ import { Command } from 'commander';
 import { gradeClass, MARKS_FILE } from '../../exercises/grade-class.js';
 import { grade } from '../../exercises/grade.js';
 import { firstFailureOf, type Mark } from '../../exercises/marks-table.js';
+import { NoGrade } from '../../exercises/no-grade.js';
 import { rowsOf } from '../../exercises/result.js';
-import { nameText } from '../../support/terminal.js';
+import { nameText, printable } from '../../support/terminal.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
@@ -51,7 +52,7 @@ export function gradeCommand(): Command {
 Grading is no sandbox: the solution runs with your rights. Grade the code of others in a container.
 With --json and one solution, no failure is shrunk and no file is written.
 
-Exit codes: 0 all stages passed, 1 a stage failed, 2 bad arguments or a bad exercise.
+Exit codes: 0 all stages passed, 1 a stage failed, 2 bad arguments or a bad exercise, 3 no grade.
 For a folder: 0 each submission has its marks, 1 one could not be graded.
 
 Examples:
@@ -80,8 +81,13 @@ async function gradeSolution(solution: string, flags: GradeFlags, command: Comma
   if ((flags.out ?? flags.jobs) !== undefined)
     refuseArguments(command, `--out and --jobs are for a folder of submissions, and ${solution} is none`);
   const result = await grade(solution, { exercise, stage, from, explain: !json, signal: stop.signal }).catch(
-    (error: unknown) => refuseCaught(command, error),
+    (error: unknown) => (error instanceof NoGrade ? error : refuseCaught(command, error)),
   );
+  if (result instanceof NoGrade) {
+    process.stderr.write(`no grade: ${printable(result.message)}\n`);
+    process.exitCode = ExitCode.unknownOutcome;
+    return;
+  }
   printResult(flags, result, [rowsOf(result), result.story ?? []].flat().join('\n\n'));
   if (result.stages.some(({ failure }) => failure !== undefined)) process.exitCode = ExitCode.no;
 }

@@ -1,16 +1,16 @@
 /** What a run or a sweep has noticed under one of our rules. A failure of the author's own checks needs no rule: it is always broken. */
 
-import { OF_HISTORIES } from './of-histories.js';
+import { OF_COMMANDS } from './of-commands.js';
 import { OF_MACHINES } from './of-machines.js';
 import { OF_PROGRAMS } from './of-programs.js';
 import { OF_SWEEPS } from './of-sweeps.js';
 import type { FindingKind } from './kinds.js';
 
-export const RULES: typeof OF_SWEEPS & typeof OF_MACHINES & typeof OF_PROGRAMS & typeof OF_HISTORIES = {
+export const RULES: typeof OF_SWEEPS & typeof OF_MACHINES & typeof OF_PROGRAMS & typeof OF_COMMANDS = {
   ...OF_SWEEPS,
   ...OF_MACHINES,
   ...OF_PROGRAMS,
-  ...OF_HISTORIES,
+  ...OF_COMMANDS,
 };
 
 export type Rule = keyof typeof RULES;

@@ -1,10 +1,11 @@
-import { describe, expect, it } from 'vitest';
+import { assert, describe, expect, it } from 'vitest';
 import { createMachine } from '../../../core/machine/actor-machine.js';
 import type { Actor } from '../../../core/machine/actor.js';
 import { defineExercise } from '../../../runtime-node/exercises/define.js';
 import { hintFor } from '../../../runtime-node/exercises/hints.js';
+import { NoGrade } from '../../../runtime-node/exercises/no-grade.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
-import { atEnd, eventually } from '../../../sim/system/properties.js';
+import { always, atEnd, eventually } from '../../../sim/system/properties.js';
 import { limitedSystem, runStage } from '../../../runtime-node/exercises/stage.js';
 import { workloads } from '../../../sim/workload/ready/index.js';
 
@@ -147,6 +148,71 @@ describe('a stage', () => {
   });
 });
 
+describe('the findings of a stage', () => {
+  /** A node answers only when it has heard from all three. So one node that stays down silences the rest. */
+  const asksAll: Actor<
+    { heard: Record<number, number[]> },
+    { to: 'peer'; token: number; isEcho: boolean },
+    1,
+    1
+  > = {
+    initial: { heard: {} },
+    request({ heard }, _request, token, { sendToNode }) {
+      heard[token] = [];
+      for (const peer of [1, 2, 3]) sendToNode(peer, { to: 'peer', token, isEcho: false });
+    },
+    receive({ heard }, { token, isEcho }, { from, sendToNode, reply }) {
+      if (!isEcho) return sendToNode(from, { to: 'peer', token, isEcho: true });
+      const nodes = heard[token];
+      if (nodes?.includes(from) === false && nodes.push(from) === 3) reply(token, 1);
+    },
+  };
+  const stageWith = (conditions: object) => {
+    const exercise = defineExercise({
+      name: 'echo',
+      nodes: [3],
+      paceMs: 50,
+      clients: { ask: () => 1 },
+      leads: () => false,
+      ...conditions,
+      stages: [{ name: 'one', points: 1, seeds: 20, answeredPercent: 0 }],
+    });
+    const machine = ({ node, nodes }: { node: number; nodes: number }) =>
+      createMachine({ node, nodes, actors: { peer: asksAll } });
+    const warnings: string[] = [];
+    const [failed] = exercise.stages.map((stage) =>
+      runStage(limitedSystem(exercise, stage, { machine }), stage, 1, (text) => warnings.push(text)),
+    );
+    return { property: failed?.failure.property, warnings };
+  };
+
+  it('a law counts only in a stage that lists lasting faults', () => {
+    expect(stageWith({})).toEqual({ property: undefined, warnings: [] });
+    expect(stageWith({ profiles: ['lasting'], assumes: { lastingFaults: ['down'] } }).property).toBe(
+      'a healthy majority is ready',
+    );
+  });
+
+  const undecided = { ...BASE.workload, judge: () => ({ verdict: 'unknown' }) };
+
+  it('a checker that cannot decide gives no grade', () => {
+    expect(() => failureOf({}, { workload: undecided })).toThrow(NoGrade);
+  });
+
+  it('an undecided run does not hide a broken one', () => {
+    const scenario = (drawn: Scenario): Scenario => (drawn.seed === 2 ? { ...drawn, nodes: 2 } : drawn);
+    const properties = () => [always('it is alone', ({ up }) => up.length < 2)];
+
+    expect(failureOf({}, { workload: undecided, scenario, properties })?.seed).toBe(2);
+  });
+
+  it('a scenario that throws gives no grade', () => {
+    const scenario = (drawn: Scenario): Scenario => (drawn.seed === 2 ? assert.fail('no such node') : drawn);
+
+    expect(() => failureOf({}, { scenario })).toThrow(NoGrade);
+  });
+});
+
 describe('defineExercise', () => {
   const stage = { name: 'one', points: 1 };
 
@@ -170,6 +236,7 @@ describe('defineExercise', () => {
     [{ stages: [{ ...stage, points: -1 }] }, 'stage 1: `points` is -1'],
     [{ stages: [stage, { ...stage, name: 'One!' }] }, 'stage 2: an earlier stage has the name'],
     [{ stages: [{ ...stage, profiles: ['clam'] }] }, 'Did you mean "calm"?'],
+    [{ profiles: ['lasting'] }, 'needs the faults that a solution must survive'],
     [{ stages: [{ ...stage, atMost: { spreadMs: 0 } }] }, 'atMost.spreadMs is 0'],
   ])('refuses %j', (changes, message) => {
     expect(() => defineExercise({ ...BASE, ...changes } as typeof BASE)).toThrow(message);

@@ -14,6 +14,20 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
       'the fixed seeds do not run with a later first seed',
       edit('runtime-node/exercises/seeds.ts', 'seed < from || ', ''),
     ),
+    bug(
+      'unnamed-law-is-graded',
+      'a stage may have lasting faults without naming them',
+      edit('runtime-node/exercises/define.ts', '?.lastingFaults === undefined', '?.lastingFaults === false'),
+    ),
+    bug(
+      'undecided-run-is-graded',
+      'a run that the checker cannot decide gives the points',
+      edit(
+        'runtime-node/exercises/stage.ts',
+        '...untested.map(kindOf)',
+        '...untested.slice(0, 0).map(kindOf)',
+      ),
+    ),
   ],
   'test/runtime-node/exercises/shipped.long.test.ts': [
     bug(
