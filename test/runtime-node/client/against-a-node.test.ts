@@ -121,7 +121,8 @@ describe.each(WAYS)('a client %s', (_way, start) => {
     while (await keys.exists('k')) await new Promise((resolve) => setTimeout(resolve, 5));
     const next = await locks.acquire('r', { expiresMs: 60_000, waitMs: 60_000 });
 
-    expect([lock.fencingToken, next.fencingToken]).toEqual([0, 1]);
+    // The client acquires again if so short a lease ends before its grant arrives.
+    expect(next.fencingToken).toBe(lock.fencingToken + 1);
     expect((await failureOf(lock.extend())).code).toBe('invalidOwner');
   });
 
