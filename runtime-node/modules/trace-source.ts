@@ -12,6 +12,9 @@ import { FAILURE_FOLDER } from '../support/ignored-folder.js';
 /** The name of the system that runs our own client and nodes as programs. `--system` takes it in place of a file. */
 export const RUNTIME_SYSTEM = 'wavetank:runtime';
 
+/** The name of the store for `--system`. */
+export const STORE_NAME = 'wavetank:store';
+
 /** The fields of a trace's header that identify its system. */
 export interface Origin {
   readonly scenario: Pick<Scenario, 'system'>;

@@ -3,14 +3,12 @@
 import { inspect } from 'node:util';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import { isEntity, type AnyEntity } from '../../core/machine/entity.js';
-import { narrowSystem } from '../../sim/system/choose-profile.js';
 import type { AnySystem, System } from '../../sim/system/system.js';
 import { mustBeAwaited } from '../simulator/check/awaited.js';
 import { runTest } from '../simulator/check/check.js';
 import { validateOptions, type CheckOptions } from '../simulator/check/options.js';
 import { callingFiles } from '../simulator/check/system-source.js';
-import { withStepLimit } from '../simulator/sweep/step-limit.js';
-import { withModuleVariables } from '../simulator/sweep/variables/reachable.js';
+import { testedSystem } from '../simulator/sweep/tested-system.js';
 import { noteShell } from '../modules/note-shell.js';
 import { isSystem } from '../modules/service-file.js';
 import { SWEEP_WORKER } from './workers.js';
@@ -41,10 +39,7 @@ async function checkSubject(
   validateOptions(options);
   const source = { callers, worker: SWEEP_WORKER };
   return runTest({
-    system: narrowSystem(
-      withStepLimit(withModuleVariables(isSystem(subject) ? subject : await systemOf(subject))),
-      options,
-    ),
+    system: testedSystem(isSystem(subject) ? subject : await systemOf(subject), options),
     options,
     source,
   });

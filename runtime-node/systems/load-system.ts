@@ -1,11 +1,9 @@
 /** Loads the system that a command tests: the store, or one that a file exports. It loads only the product that the system needs. */
 
-import { ALL_PROFILES, narrowSystem } from '../../sim/system/choose-profile.js';
-import { checksAddedTo, withMistakes } from '../../sim/system/definition-mistakes.js';
+import { ALL_PROFILES } from '../../sim/system/choose-profile.js';
 import type { AnySystem } from '../../sim/system/system.js';
-import { RUNTIME_SYSTEM } from '../modules/trace-source.js';
-import { withStepLimit } from '../simulator/sweep/step-limit.js';
-import { withModuleVariables } from '../simulator/sweep/variables/reachable.js';
+import { RUNTIME_SYSTEM, STORE_NAME } from '../modules/trace-source.js';
+import { testedSystem } from '../simulator/sweep/tested-system.js';
 import { noteShell } from '../modules/note-shell.js';
 import { loadService } from '../modules/service-file.js';
 
@@ -22,10 +20,12 @@ export async function loadSystem(
   threads?: number,
   variant?: string,
 ): Promise<AnySystem> {
-  if (file !== undefined) {
+  if (file !== undefined && file !== STORE_NAME) {
     if (threads !== undefined)
-      throw new Error('entities and machines of your own run on one thread: leave out --threads or --system');
-    return narrowSystem(withStepLimit(withModuleVariables(await importSystem(file))), { profile, variant });
+      throw new Error(
+        'entities and machines of your own run on one thread: leave out --threads, or give --system wavetank:store',
+      );
+    return testedSystem(await importSystem(file), { profile, variant });
   }
   if (variant !== undefined)
     throw new Error('--variant needs --system FILE: the built-in system has no variants');
@@ -49,7 +49,7 @@ async function importSystem(file: string, defaults: object = {}): Promise<AnySys
   noteShell([file]);
   // The file may add variables, as `process.loadEnvFile` does.
   const { system, entities, effects } = await loadService(file).finally(() => noteShell([file]));
-  if (system !== undefined) return withMistakes(system, { uncalled: checksAddedTo(system) });
+  if (system !== undefined) return system;
   const { entitySystem } = await import('../store/systems.js');
   return entitySystem([
     ...entities.map((entity) => ({ ...defaults, ...entity })),

@@ -8,7 +8,8 @@ import type { Applied } from '../../core/replicated/replica.js';
 import { CheckRunner, type View } from '../system/check-runner.js';
 import { checksIn, type Check, type NamedChecks } from '../system/checks.js';
 import { failureBy } from '../world/state.js';
-import type { ReplicatedOutside, TestedCode } from './definition.js';
+import type { TestedCode } from './definition.js';
+import type { Outside } from './outside.js';
 import { commandOf } from './model.js';
 
 const OF_INVARIANTS = ['state', 'step'];
@@ -92,6 +93,10 @@ export function viewOfState(open: () => OpenState): View {
   return { parameters: ['state'], given: () => [open()] };
 }
 
-export function viewOfEnd(open: () => OpenState, { fake }: ReplicatedOutside): View {
-  return { parameters: ['state', 'outside'], given: () => [open(), { fake }] };
+export function viewOfEnd(open: () => OpenState, outside: Outside): View {
+  return {
+    parameters: ['state', 'outside'],
+    given: () => [open(), { fake: outside.fake }],
+    inspected: () => [open(), { fake: outside.fakeStates() }],
+  };
 }

@@ -23,7 +23,8 @@ import { thrownInWords } from '../world/authored.js';
 import { PropertyBroken } from '../world/state.js';
 import { ACCEPTED, AgendaCheck, ON_TIME } from './agenda-check.js';
 import { checkInvariants, viewOfEnd, viewOfState } from './check-views.js';
-import type { ReplicatedOutside, TestedCode } from './definition.js';
+import type { TestedCode } from './definition.js';
+import type { Outside } from './outside.js';
 import { warningsOfGrowth } from './growth.js';
 import { checkLimits, checkRefusal } from './limit-check.js';
 import { livingCopy, whatIsLost } from './living.js';
@@ -240,7 +241,7 @@ export class Oracle {
   }
 
   /** @throws PropertyBroken */
-  judgeEnd(checks: readonly Check[], outside: ReplicatedOutside): void {
+  judgeEnd(checks: readonly Check[], outside: Outside): void {
     const { latest } = this;
     this.runner.demand(
       checks,

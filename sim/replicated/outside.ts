@@ -20,6 +20,7 @@ export interface OutsideHost {
 }
 
 export interface Outside extends ReplicatedOutside {
+  fakeStates(): readonly unknown[];
   /** Begins the attempts that are new in `after`. */
   follow(
     before: ReplicatedState | undefined,
@@ -65,6 +66,7 @@ export function createOutside(code: TestedCode, host: OutsideHost): Outside {
 
   return {
     fake: ({ name }) => fakes.stateOf(name) as never,
+    fakeStates: () => [...effects.keys()].map((name) => fakes.stateOf(name)),
     follow(before, after, report) {
       if (before?.lead?.calls === after.lead?.calls) return;
       const known = runningAttempts(before?.lead);

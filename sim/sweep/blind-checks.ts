@@ -1,11 +1,12 @@
 /**
- * Warnings about checks that ran, but read fields that their input never had. Such a field may simply be optional: a correct
- * service never answers with an `error`. So a warning needs a second sign of a mistake, such as a field with a similar name.
+ * Findings about checks that ran, but read fields that their input never had. Such a field may simply be optional: a correct
+ * service never answers with an `error`. So a finding needs a second sign of a mistake, such as a field with a similar name.
  */
 
 import { distance } from '../../core/machine/spelling.js';
 import { oneLine } from '../story/rows.js';
-import { MAX_WARNINGS, type Outcome } from '../system/outcome.js';
+import { addFindings, finding, type Finding } from '../system/findings/finding.js';
+import type { Outcome } from '../system/outcome.js';
 import { partsOfKey, type Read } from '../system/reads.js';
 
 /** The paths of the arguments that the simulator makes itself. They always have all their fields, so a missing field is a mistake. */
@@ -19,30 +20,42 @@ const OF_SEVERAL_KINDS = /(^fact|\.(body|input|output|message|reply|rows\[\]))$/
 const MAX_FIELDS_CHARS = 200;
 
 /**
- * The warnings about fields that checks read in vain. A sweep that has failed gets none, because it ended before its checks had
+ * The findings about fields that checks read in vain. A sweep that has failed gets none, because it ended before its checks had
  * seen much.
+ *
+ * @param isThorough whether the runs were enough to meet a rare condition.
  */
-export function warningsOfReads({
-  reads = {},
-  verdicts,
-}: Outcome & { readonly verdicts?: { readonly invalid: number } }): readonly string[] {
+export function findingsOfReads(
+  { reads = {}, verdicts }: Outcome & { readonly verdicts?: { readonly invalid: number } },
+  isThorough: boolean,
+): readonly Finding[] {
   if ((verdicts?.invalid ?? 0) > 0) return [];
   const all = Object.entries(reads).map(([key, read]) => [partsOfKey(key), read] as const);
-  const warnings = all.flatMap(([[check, path, wanted], read]) => {
+  const findings = all.flatMap(([[check, path, wanted], read]) => {
     const [parent, name] = split(path);
     if (read.type === 'Fine' || (read.type === 'Unmet' && OFTEN_OPTIONAL.test(name))) return [];
     if (read.type === 'Unlisted')
-      return `${check} lists ${path} like a plain object, but it is a Map or Set, so the list is empty. Write \`[...it.values()]\``;
+      return finding(
+        'a check lists a Map as an object',
+        `${check} lists ${path} like a plain object, but it is a Map or Set, so the list is empty. Write \`[...it.values()]\``,
+        path,
+      );
     if (read.type === 'Unmet')
-      return `${check} can only fail if ${path} is ${wanted}, which it never was. Check that \`messages\` leads there, or run more seeds`;
+      return finding(
+        isThorough ? 'a condition is never met' : 'a condition is not met yet',
+        `${check} can only fail if ${path} is ${wanted}, which it never was. Check that the requests lead there, or run more seeds`,
+        `${path} is ${wanted}`,
+      );
     const found = all
       .filter(([[other, , asked], { type }]) => other === check && asked === '' && type === 'Fine')
       .map(([[, each]]) => split(each))
       .flatMap(([owner, field]) => (owner === parent ? [field] : []));
     const remedy = remedyFor(parent, name, read, found);
-    return remedy === undefined ? [] : `${check} reads ${path}, which was never there. ${remedy}`;
+    if (remedy === undefined) return [];
+    const text = `${check} reads ${path}, which was never there. ${remedy}. If it is optional, give it a default with \`??\``;
+    return finding('a check reads a missing field', text, path);
   });
-  return warnings.slice(0, MAX_WARNINGS);
+  return addFindings(findings);
 }
 
 /**

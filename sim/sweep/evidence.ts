@@ -1,11 +1,9 @@
-/**
- * Reports what a sweep has tested, from the totals of its runs. A "gap" means that it tested nothing, so its verdict is
- * `unknown`. A warning names a part that it left untested.
- */
+/** Reports what a sweep has tested, from the totals of its runs. A "gap" means that its requests tested nothing. */
 
 import { familyOf, type FaultFamily } from '../scenario/fault-kinds.js';
 import { many } from '../story/rows.js';
 import { costsLine, type Costs } from '../system/costs.js';
+import { finding, sortFindings, type Finding } from '../system/findings/finding.js';
 import {
   addRequests,
   addSuccesses,
@@ -14,7 +12,7 @@ import {
   type Outcome,
   type RequestCount,
 } from '../system/outcome.js';
-import { warningsOfReads } from './blind-checks.js';
+import { findingsOfReads } from './blind-checks.js';
 
 type Named = readonly [name: string, count: RequestCount];
 
@@ -62,26 +60,46 @@ export function gapsInEvidence(outcome: Outcome): readonly string[] {
     : [];
 }
 
-/** The warnings that the runs have given, and those that follow from the counts. */
-export function warningsOf(outcome: Outcome & { readonly checked?: object }): readonly string[] {
-  const { requests = {}, written = {}, judged = {}, checked = {}, warnings = [] } = outcome;
-  // If there is a gap, the warnings that would repeat it are left out.
-  const isExplained = gapsInEvidence(outcome).length > 0;
+/**
+ * The findings that follow from the counts of the runs.
+ *
+ * @param isThorough whether the runs were enough to meet a rare condition.
+ */
+export function findingsOfCounts(
+  outcome: Outcome & { readonly checked?: object },
+  isThorough: boolean,
+): readonly Finding[] {
+  const { requests = {}, written = {}, judged = {}, checked = {} } = outcome;
+  const gaps = gapsInEvidence(outcome).map((text) => finding('too few requests succeeded', text));
+  // The other findings would only repeat a gap.
+  if (gaps.length > 0) return gaps;
   return [
-    ...warnings,
-    ...serverErrorsOf(outcome),
-    ...(isExplained ? [] : warningsOfReads(outcome)),
-    ...(isExplained ? [] : Object.entries(requests).flatMap(warningsOfRequest)),
-    // A check that is also in `checked` needs no warning here, because having no input already makes the verdict `unknown`.
+    ...findingsOfReads(outcome, isThorough),
+    ...Object.entries(requests).flatMap(findingsOfRequest),
+    // A check that is also in `checked` has its own finding.
     ...Object.keys(judged)
       .filter(
         (name) => judged[name] === 0 && !Object.hasOwn(checked, name) && !MAY_SEE_NOTHING.includes(name),
       )
-      .map((name) => `"${name}" never had anything to judge`),
+      .map((name) => finding('a check saw nothing', `"${name}" never had anything to judge`, name)),
     ...Object.keys(written)
       .filter((name) => written[name] === 0)
-      .map((name) => `no table of the query "${name}" was ever written, so it saw only the first data`),
-    ...(isExplained ? [] : doubtsLeft(outcome)),
+      .map((name) =>
+        finding(
+          'a query saw no write',
+          `no table of the query "${name}" was ever written, so it saw only the first data`,
+        ),
+      ),
+    ...doubtsLeft(outcome).map((text) => finding('no run has shown it', text)),
+  ];
+}
+
+/** The advice that the runs have given, and that which follows from the counts. */
+export function warningsOf(outcome: Outcome, isThorough: boolean = false): readonly string[] {
+  return [
+    ...(outcome.warnings ?? []),
+    ...serverErrorsOf(outcome),
+    ...sortFindings(findingsOfCounts(outcome, isThorough)).warnings,
   ];
 }
 
@@ -97,17 +115,26 @@ function serverErrorsOf({ requests = {} }: Outcome): readonly string[] {
   );
 }
 
-function warningsOfRequest(named: Named): readonly string[] {
+function findingsOfRequest(named: Named): readonly Finding[] {
   const [name, { group, sent, succeeded, underFaults, skipped = 0 }] = named;
-  if (skipped > 0)
+  if (skipped > 0) {
+    const text = `the final request "${name}" was skipped in ${many(skipped, 'run')}, because no client had the answer that it needs`;
+    return [finding(sent === 0 ? 'a final request is never sent' : 'a request is left out', text, name)];
+  }
+  if (sent === 0) {
+    const text = `the request "${name}" was never sent, because its function always left it out`;
     return [
-      `the final request "${name}" was skipped in ${many(skipped, 'run')}, because no client had the answer that it needs`,
+      finding(group === 'final' ? 'a final request is never sent' : 'a request is left out', text, name),
     ];
-  if (sent === 0) return [`the request "${name}" was never sent, because its function always left it out`];
+  }
   const what = name === '' ? 'no request' : `no request "${name}"`;
-  if (succeeded === 0) return [explain(`${what} succeeded, so little was tested`, [named])];
+  if (succeeded === 0)
+    return [
+      finding('a request never succeeded', explain(`${what} succeeded, so little was tested`, [named])),
+    ];
+  const text = `${what} succeeded while the faults lasted, so little was tested. Run more seeds`;
   return group === undefined && underFaults?.succeeded === 0
-    ? [`${what} succeeded while the faults lasted, so little was tested. Run more seeds`]
+    ? [finding('a request never succeeded', text)]
     : [];
 }
 

@@ -2,7 +2,8 @@
 
 import { many } from '../story/rows.js';
 import { keyOf, meantByEntry } from '../system/accept.js';
-import { seedsDone, type SweepFailure, type SweepReport } from './report.js';
+import { nameOf } from '../system/findings/finding.js';
+import { seedsDone, sortedFindingsOf, type SweepFailure, type SweepReport } from './report.js';
 
 /** The failures with one verdict, property and place. */
 export interface FailureGroup {
@@ -39,7 +40,9 @@ export function acceptedLines(report: SweepReport): readonly string[] {
     ...groupsOf(report).flatMap(({ key, first }) => [key, first.property]),
     ...Object.keys({ ...report.checked, ...report.judged }),
   ];
+  const ofSweep = sortedFindingsOf(report);
   return Object.entries(accept).flatMap(([name, reason]) => {
+    if (ofSweep.accepted.includes(name)) return `accepted: ${name} (${reason})`;
     const [runs, ended] = [accepted, endedBy].map((all) =>
       Object.hasOwn(all, name) ? all[name] : undefined,
     );
@@ -47,7 +50,7 @@ export function acceptedLines(report: SweepReport): readonly string[] {
       const cut = ended === undefined ? '' : `; it ended ${ended} of them early`;
       return `accepted ${runs === 0 ? 'before the seeds' : `in ${runs} of ${many(seedsDone(report), 'seed')}`}${cut}: ${name} (${reason})`;
     }
-    const meant = meantByEntry(name, known);
+    const meant = meantByEntry(name, [...known, ...ofSweep.untested.map(nameOf)]);
     const advice =
       report.failures.length === 0 ? '' : '. If it means a failure below, copy the name of that one';
     const remedy =

@@ -4,6 +4,7 @@
  */
 
 import { many } from '../story/rows.js';
+import { finding, type Finding } from '../system/findings/finding.js';
 import type { Outcome } from '../system/outcome.js';
 
 interface Swept extends Outcome {
@@ -22,16 +23,19 @@ function seedsOf({ verdicts }: Swept): number {
 }
 
 /** Lists the properties that the operator switched off in every seed. Each is a reason for the verdict `unknown`. */
-export function gapsByOperator(report: Swept): readonly string[] {
+export function gapsByOperator(report: Swept): readonly Finding[] {
   const { profile, unjudged = {}, judged = {} } = report;
   const seeds = seedsOf(report);
   if (profile !== 'operator' && seeds <= FEW_SEEDS) return [];
   const remedy = profile === 'operator' ? 'Run the sweep without `--profile operator`' : 'Run more seeds';
   return Object.keys(unjudged)
     .filter((name) => unjudged[name] === seeds && judged[name] === 0)
-    .map(
-      (name) =>
+    .map((name) =>
+      finding(
+        'a check is switched off',
         `"${name}" was judged in no seed, because the actions of the operator switched it off in each. ${remedy}`,
+        name,
+      ),
     );
 }
 

@@ -37,12 +37,11 @@ function propertyOf({ property, detail }: Named): string {
 
 /**
  * The key of `accept` that covers the failure. A key has the form `PROPERTY: FILE:LINE`, and may leave out the line or the whole
- * location. `liveness` also covers each `eventually` that had this name in earlier releases.
+ * location.
  */
 export function acceptedAs(accept: FailureOptions['accept'], failure: Named): string | undefined {
   if (accept === undefined) return undefined;
-  const released = failure.isStall === true ? [LIVENESS] : [];
-  return [...namesOf(failure), ...released].find((name) => Object.hasOwn(accept, name));
+  return namesOf(failure).find((name) => Object.hasOwn(accept, name));
 }
 
 function namesOf(failure: Named): readonly string[] {
@@ -72,12 +71,9 @@ export function warningsOfAccept(
   failure: Named,
   checks: readonly string[],
 ): readonly string[] {
-  const covering = acceptedAs(accept, failure);
-  if (covering === LIVENESS && failure.property !== LIVENESS)
-    return [
-      `accept: "${LIVENESS}" covers every \`eventually\`, so it hides new bugs too. Accept "${failure.property}" instead`,
-    ];
-  if (covering !== undefined) return [];
+  if (acceptedAs(accept, failure) !== undefined) return [];
+  if (failure.isStall === true && Object.hasOwn(accept ?? {}, LIVENESS))
+    return [`accept: "${LIVENESS}" covers no \`eventually\`. Accept "${failure.property}" by its name`];
   return Object.keys(accept ?? {}).flatMap((entry) => {
     const meant = checks.includes(entry) ? undefined : meantByEntry(entry, namesOf(failure));
     return meant === undefined

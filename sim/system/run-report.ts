@@ -21,6 +21,8 @@ export interface Report extends Outcome {
   readonly excuse: string | undefined;
   /** @internal Why no request of the clients got an answer, if that is so. */
   readonly vacuity?: string;
+  /** @internal The name of the finding that has made the verdict `unknown`. */
+  readonly untestedAs?: string;
   /** How often each fault was injected, and how often it had an effect. */
   readonly felt: Readonly<Record<string, number>>;
   /** How often each coverage point was reached. These are goals, kinds of step, and their combinations with faults. */

@@ -6,7 +6,7 @@ import { quoted } from '../../support/quoted.js';
 import { loadSystem } from '../../systems/load-system.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
-import { chosenSystem, readScenario } from './scenario-file.js';
+import { withChosenSystem, readScenario } from './scenario-file.js';
 import { trySystem } from './system-file.js';
 import { writeOutput } from '../../support/output-file.js';
 import { FAILURE_FOLDER } from '../../support/ignored-folder.js';
@@ -43,7 +43,7 @@ Examples:
 }
 
 async function reproduce(file: string, given: ReproduceFlags, command: Command): Promise<void> {
-  const flags = { ...given, ...(await chosenSystem(file, given, command)) };
+  const flags = await withChosenSystem(file, given, command);
   const system = await loadSystem(flags.system).catch((error: unknown) => refuseCaught(command, error));
   const scenario = readScenario(file, system, command);
   // The help of other commands does not load the simulator of programs.

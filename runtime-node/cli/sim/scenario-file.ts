@@ -4,15 +4,14 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { parseJsonFile } from '../../../core/data/json-file.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
-import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { STORE_SYSTEM } from '../../../sim/system/forms.js';
-import { RUNTIME_SYSTEM, systemFileOf, type Origin } from '../../modules/trace-source.js';
+import { RUNTIME_SYSTEM, STORE_NAME, systemFileOf, type Origin } from '../../modules/trace-source.js';
 import { readTextFile } from '../../support/text-file.js';
 import { BadFile } from '../../simulator/sweep/bad-file.js';
 import { headerIn, loadScenario } from '../../simulator/sweep/scenario-file.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { loadSystem } from '../../systems/load-system.js';
+import { isInUsersProject } from '../../modules/users-project.js';
 
 /** Reads the scenario for this system from a file. Any other content ends the command with an error. */
 export function readScenario(file: string, system: AnySystem, command: Command, variant?: string): Scenario {
@@ -39,57 +38,36 @@ export function projectSystemFile(command: Command): string | undefined {
   return file;
 }
 
-/** Like `systemFileFor`, but falls back to the project's system if neither the flags nor the file name one. */
-export async function chosenSystem(
-  scenarioFile: string | undefined,
-  flags: {
-    readonly system?: string;
-    readonly threads?: number;
-    readonly seed?: number;
-    readonly json?: boolean;
-    readonly profile?: string;
-  },
-  command: Command,
-): Promise<{ readonly system?: string }> {
-  const named = systemFileFor(scenarioFile, flags.system, command);
-  // `--threads` implies the built-in store, because only the store has threads.
-  if ((flags.system ?? named.system ?? flags.threads) !== undefined) return named;
-  const system =
-    scenarioFile !== undefined && isOfStore(scenarioFile) ? undefined : projectSystemFile(command);
-  if ((system ?? scenarioFile ?? flags.seed) === undefined)
-    await guardAgainstStore(command, flags.json === true);
-  if (system === undefined) return {};
-  if (scenarioFile !== undefined || !(await isOnlyOfStore(flags.profile, system))) return { system };
-  process.stderr.write(
-    `warning: ${system} has no profile "${flags.profile}", so this simulates Wavetank's own store, and not your code. \`wavetank sim --profiles\` lists yours\n`,
-  );
-  return {};
-}
-
-/** Whether the store has this profile, and the project's system lacks it. The command reports a system that does not load. */
-async function isOnlyOfStore(profile: string | undefined, file: string): Promise<boolean> {
-  if (profile === undefined || profile === ALL_PROFILES) return false;
-  const system = await loadSystem(file).catch(() => undefined);
-  if (system === undefined || system.profiles?.some(({ name }) => name === profile) === true) return false;
-  const { profileNames } = await import('../../../sim/store/profiles/services.js');
-  return profileNames.some((name) => name === profile);
-}
-
 /**
- * Without a system file, a sweep simulates Wavetank's own store. This warns or refuses, so that the store's `valid` is not
- * mistaken for a verdict on the user's project.
+ * Fills in `system`: the one that the flags or the file name, or else that of the project. It stays absent for the store, which
+ * must be named in a user's project.
  */
-async function guardAgainstStore(command: Command, isJson: boolean): Promise<void> {
+export async function withChosenSystem<Flags extends { readonly system?: string }>(
+  scenarioFile: string | undefined,
+  flags: Flags,
+  command: Command,
+): Promise<Flags> {
+  const { system: given, ...others } = flags;
+  if (given === STORE_NAME) return others as Flags;
+  const named = { ...flags, ...systemFileFor(scenarioFile, given, command) };
+  if (named.system !== undefined || (scenarioFile !== undefined && isOfStore(scenarioFile))) return named;
+  const system = projectSystemFile(command);
+  if (system !== undefined) return { ...flags, system };
+  if (scenarioFile === undefined) await guardAgainstStore(command);
+  return flags;
+}
+
+async function guardAgainstStore(command: Command): Promise<void> {
   const { REQUESTS_FILE } = await import('../../simulator/requests/format.js');
   if (existsSync(REQUESTS_FILE))
     refuseArguments(
       command,
       `this folder has ${REQUESTS_FILE}, but no wavetank.system.* file, as after an interrupted init. Run wavetank init again, or give --system FILE`,
     );
-  // JSON output needs no note, because it names the simulated system.
-  if (!isJson && existsSync('node_modules/wavetank'))
-    process.stderr.write(
-      "note: this folder has no wavetank.system.* file, so this simulates Wavetank's own store. For your code, run wavetank init or give --system FILE\n",
+  if (isInUsersProject())
+    refuseArguments(
+      command,
+      `this folder has no wavetank.system.* file. Give --system FILE for your code, or run wavetank init for a service. --system ${STORE_NAME} simulates Wavetank's own store`,
     );
 }
 

@@ -12,7 +12,7 @@ import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../support/colours.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
 import { writeScenario, writeTrace, type WrittenTrace } from '../../simulator/sweep/failure-files.js';
-import { chosenSystem } from './scenario-file.js';
+import { withChosenSystem } from './scenario-file.js';
 import { trySystem } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 
@@ -57,7 +57,7 @@ Examples:
 The trace of another system than ours names its file itself.`,
     )
     .action(async (file: string | undefined, given: ShrinkFlags, command: Command) => {
-      const flags = { ...given, ...(await chosenSystem(file, given, command)) };
+      const flags = await withChosenSystem(file, given, command);
       const { system, scenario } = await inputOf(file, flags, command);
       const options = { ...(flags.maxRuns && { shrinkRuns: flags.maxRuns }), quiet: flags.json === true };
       const shrunk = await trySystem(flags.system, command, () =>

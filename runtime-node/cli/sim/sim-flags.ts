@@ -35,6 +35,8 @@ export interface SimFlags {
   readonly verbose?: boolean;
   /** This is not a command-line flag; the gallery sets it. */
   readonly marksVariant?: boolean;
+  /** This is no flag either: see `SweepOptions`. */
+  readonly mayGoOn?: boolean;
   readonly json?: boolean;
 }
 

@@ -23,7 +23,7 @@ import { claimName } from '../../simulator/sweep/failure-names.js';
 import { describeReport, SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { againByFile, againBySeed } from '../../simulator/sweep/reproduce.js';
 import { profileList } from './profile-list.js';
-import { chosenSystem, readScenario } from './scenario-file.js';
+import { withChosenSystem, readScenario } from './scenario-file.js';
 import { tuneV8ForSweep } from '../../simulator/sweep/engine.js';
 import { profilesUsed, systemOf, type SimFlags } from './sim-flags.js';
 import { RECHECK_PERCENT } from '../../simulator/sweep/task.js';
@@ -38,12 +38,12 @@ export function simCommand(profileHelp: string = ''): Command {
     .description('run the system with simulated faults, and check its properties')
     .option(
       '--system <file>',
-      'the file that exports the system or the entities (default: wavetank.system.* if it exists, or else the store)',
+      'the file that exports the system or the entities (default: wavetank.system.*). wavetank:store is our own store, and the default outside a project',
     )
     .option('--seed <number>', 'run this one seed', wholeNumber('--seed', 0))
     .option(
       '--seeds <count>',
-      `run this many seeds (for a system of your own, default: ${DEFAULT_SEEDS})`,
+      `run this many seeds (for a system of your own, default: ${DEFAULT_SEEDS}, and up to 200 until each goal is reached)`,
       wholeNumber('--seeds', 1),
     )
     .option(
@@ -150,10 +150,12 @@ const DEFAULT_SEEDS = 20;
 
 /** Fills in the system. A user's system is swept with `DEFAULT_SEEDS` seeds if no flag says what to run. */
 async function withDefaults(given: SimFlags, command: Command): Promise<SimFlags> {
-  const flags = { ...given, ...(await chosenSystem(given.scenario, given, command)) };
+  const flags = await withChosenSystem(given.scenario, given, command);
   const { system, seed, seeds, seconds, scenario, schema } = flags;
   const isOpen = system !== undefined && (seed ?? seeds ?? seconds ?? scenario ?? schema) === undefined;
-  return isOpen ? { ...flags, seeds: flags.since === undefined ? DEFAULT_SEEDS : 1 } : flags;
+  if (!isOpen) return flags;
+  if (flags.since !== undefined) return { ...flags, seeds: 1 };
+  return { ...flags, seeds: DEFAULT_SEEDS, mayGoOn: (flags.shard ?? flags.resume) === undefined };
 }
 
 async function printProfiles(flags: SimFlags, command: Command): Promise<void> {

@@ -7,7 +7,7 @@ import { failureProbability } from '../../../sim/why/probability.js';
 import { findSuspects } from '../../../sim/why/suspects.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
-import { chosenSystem } from './scenario-file.js';
+import { withChosenSystem } from './scenario-file.js';
 import { trySystem } from './system-file.js';
 import { rewriteLine } from '../../support/terminal.js';
 
@@ -45,7 +45,7 @@ Examples:
 }
 
 async function why(file: string | undefined, given: WhyFlags, command: Command): Promise<void> {
-  const flags = { ...given, ...(await chosenSystem(file, given, command)) };
+  const flags = await withChosenSystem(file, given, command);
   const { system, scenario } = await inputOf(file, flags, command);
   const show = (text: string): void => void (process.stderr.isTTY && rewriteLine(process.stderr, text));
   let runs = 0;

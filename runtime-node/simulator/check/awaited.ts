@@ -1,5 +1,6 @@
 /** Detects a test that does not await `check`. Such a test ends before the simulations do, and passes whatever they would find. */
 
+import { runInThisContext } from 'node:vm';
 import { hideInError } from '../../support/hiding.js';
 
 const NOT_AWAITED =
@@ -32,8 +33,8 @@ interface VitestWorker {
 }
 
 /**
- * Under Vitest, the test fails if it ends and nothing has awaited the result. Other runners have no such hook, and get a warning.
- * Every error of `check` passes here, so its private values are hidden here too.
+ * Under Vitest, the test fails if it ends and nothing has awaited the result. Other runners have no such hook, so their
+ * process ends with the exit code 1. Every error of `check` passes here, so its private values are hidden here too.
  */
 export function mustBeAwaited(sweep: Promise<void>): Promise<void> {
   const result = new WatchedPromise((resolve, reject) => {
@@ -48,11 +49,25 @@ export function mustBeAwaited(sweep: Promise<void>): Promise<void> {
     current.context.onTestFinished(() => {
       if (!result.isAwaited) throw new Error(NOT_AWAITED);
     });
-  else void warnUnlessAwaited(result);
+  else void failUnlessAwaited(result);
   return result;
 }
 
-async function warnUnlessAwaited(result: WatchedPromise): Promise<void> {
+const unawaited = new Set<WatchedPromise>();
+
+/** A test may still await the result after other work, so only the end of the process decides. */
+async function failUnlessAwaited(result: WatchedPromise): Promise<void> {
   for (let turn = 0; turn < TURNS_TO_WAIT; turn += 1) await Promise.resolve();
-  if (!result.isAwaited) process.stderr.write(`warning: ${NOT_AWAITED}\n`);
+  if (result.isAwaited) return;
+  process.stderr.write(`warning: ${NOT_AWAITED}\n`);
+  // Jest gives a test a copy of `process`.
+  const real = runInThisContext('process') as NodeJS.Process;
+  if (unawaited.size === 0)
+    real.once('exit', () => {
+      if ([...unawaited].every(({ isAwaited }) => isAwaited)) return;
+      real.stderr.write(`error: ${NOT_AWAITED}\n`);
+      real.exitCode ||= 1;
+    });
+  for (const each of unawaited) if (each.isAwaited) unawaited.delete(each);
+  unawaited.add(result);
 }

@@ -2,22 +2,40 @@
 
 import { fileURLToPath } from 'node:url';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
-import { failureOfSeed, verdictOf } from '../../../sim/sweep/report.js';
+import {
+  failureOfSeed,
+  neverReached,
+  seedsDone,
+  untestedBy,
+  verdictOf,
+  type SweepReport,
+} from '../../../sim/sweep/report.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { printable } from '../../support/terminal.js';
 import { loadScenario } from '../sweep/scenario-file.js';
 import { RECHECK_PERCENT } from '../sweep/task.js';
 import { errorOf, type Test } from './failure.js';
-import { gapsOf, sweepInTest } from './sweep.js';
+import { sweepInTest } from './sweep.js';
 
 export async function runTest(test: Test): Promise<void> {
   const { scenario } = test.options;
   if (scenario !== undefined) return checkScenario(test, String(scenario));
   const report = await sweepInTest(test);
   if (report === undefined) return;
-  const gaps = gapsOf(report).join('\n');
-  if (verdictOf(report) !== 'valid') throw new Error(printable(`"${report.system}" has no verdict: ${gaps}`));
-  if (gaps !== '') process.stderr.write(printable(`warning: "${report.system}": ${gaps}\n`));
+  demandValid(report);
+  const missed = missedGoals(report);
+  if (missed !== undefined) process.stderr.write(printable(`"${report.system}": ${missed}\n`));
+}
+
+/** @throws Error that says what the sweep has left untested. */
+export function demandValid(report: SweepReport): void {
+  if (verdictOf(report) !== 'valid')
+    throw new Error(printable(`"${report.system}" has no verdict: ${untestedBy(report).join('\n')}`));
+}
+
+export function missedGoals(report: SweepReport): string | undefined {
+  const missed = neverReached(report);
+  return missed.length === 0 ? undefined : `none of ${seedsDone(report)} seeds reached: ${missed.join(', ')}`;
 }
 
 export async function checkScenario(test: Test, place: string): Promise<void> {

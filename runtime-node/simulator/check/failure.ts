@@ -20,6 +20,7 @@ import {
   isWorthShrinking,
 } from '../sweep/explain.js';
 import type { Finding } from '../sweep/failure-files.js';
+import type { Due } from '../sweep/findings.js';
 import { claimName } from '../sweep/failure-names.js';
 import { againByFile, type Tried } from '../sweep/reproduce.js';
 import { describeVerdict } from '../sweep/sweep-text.js';
@@ -58,19 +59,15 @@ export async function errorOf(test: Test, finding: Finding, saved?: string): Pro
 }
 
 /** The error of a sweep with `keepGoing`. `report` is that of the first failure, and `reports` has all. */
-export async function errorOfAll(
-  test: Test,
-  findings: readonly Finding[],
-  sweep: SweepReport,
-): Promise<Error> {
-  const { shrinkSeconds, verbose } = test.options;
-  const options = {
-    ...test.options,
-    ...(shrinkSeconds && { shrinkSeconds: shrinkSeconds / findings.length }),
-  };
+export async function errorOfAll(test: Test, due: Iterable<Due>, sweep: SweepReport): Promise<Error> {
+  const { verbose } = test.options;
+  const findings: Finding[] = [];
   const reports: FailureReport[] = [];
-  for (const finding of findings)
+  for (const { finding, shrinkSeconds } of due) {
+    const options = { ...test.options, ...(shrinkSeconds !== undefined && { shrinkSeconds }) };
+    findings.push(finding);
     reports.push(withAcceptLine(await reportFor({ ...test, options }, finding, undefined), finding.failure));
+  }
   const names = findings.map(({ failure }) => `"${keyOf(failure)}"`).join(', ');
   const parts = [
     `"${sweep.system}" breaks ${names}`,
@@ -139,7 +136,7 @@ function withoutFiles({ system, options }: Test, finding: Finding): FailureRepor
   };
 }
 
-function againOf(failure: SweepFailure): ReportCommand {
+export function againOf(failure: SweepFailure): ReportCommand {
   const command = failure.profile === COMPARISON ? 'npm test' : `WAVETANK_SEED=${failure.seed} npm test`;
   return { label: 'again', command };
 }

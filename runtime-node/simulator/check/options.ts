@@ -5,7 +5,7 @@ import { suggest } from '../../../sim/scenario/shape.js';
 
 /** The options of `check`. The variables `WAVETANK_SEED`, `WAVETANK_SEEDS` and `WAVETANK_FROM` override `seeds`, `seconds` and `from`. */
 export interface CheckOptions {
-  /** How many seeds are tried. Default 100, unless `seconds` is given. */
+  /** How many seeds are tried. Default 100, and up to 200 until each goal is reached, unless `seconds` is given. */
   readonly seeds?: number;
   /** The limit in real time: no seed begins after this many seconds. */
   readonly seconds?: number;
@@ -72,6 +72,7 @@ export interface Extent {
   readonly from: number;
   readonly seeds: number | undefined;
   readonly seconds?: number | undefined;
+  readonly mayGoOn?: true;
   /**
    * Set if a single seed is repeated. As with `wavetank sim --seed`, that run need not reach the coverage goals that many seeds
    * must reach together.
@@ -87,7 +88,9 @@ export function extentOf({ from: given = 1, seeds, seconds }: CheckOptions): Ext
   const from = variable('WAVETANK_FROM', RULES.from) ?? given;
   const count = variable('WAVETANK_SEEDS', RULES.seeds);
   if (count !== undefined) return { from, seeds: count };
-  return { from, seeds: seeds ?? (seconds === undefined ? DEFAULT_SEEDS : undefined), seconds };
+  return (seeds ?? seconds) === undefined
+    ? { from, seeds: DEFAULT_SEEDS, mayGoOn: true }
+    : { from, seeds, seconds };
 }
 
 function variable(name: string, rule: Rule): number | undefined {

@@ -1,20 +1,18 @@
-/**
- * The `check` of `wavetank/processes`. It runs many seeds like the `check` of `wavetank/test`, but keeps its own rules for
- * passing, for compatibility.
- */
+/** The `check` of `wavetank/processes`. It runs many seeds like the `check` of `wavetank/test`, and demands more of them. */
 
 import { problemWithFields } from '../../../core/machine/definition-fields.js';
 import { knownByName } from '../../../core/machine/known-options.js';
 import type { ProcessSystem } from '../../../sim/processes/system.js';
 import { divergenceOf } from '../../../sim/sweep/determinism.js';
-import { narrowSystem, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
+import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { noteShell } from '../../modules/note-shell.js';
 import { callingFiles } from '../check/system-source.js';
 import { mustBeAwaited } from '../check/awaited.js';
-import { checkScenario } from '../check/check.js';
+import { checkScenario, demandValid, missedGoals } from '../check/check.js';
 import { validateOptions } from '../check/options.js';
-import { gapsOf, sweepInTest } from '../check/sweep.js';
+import { sweepInTest } from '../check/sweep.js';
+import { testedSystem } from '../sweep/tested-system.js';
 
 /** The options of `check`. */
 export interface CheckOptions {
@@ -34,7 +32,7 @@ export interface CheckOptions {
 
 /**
  * Like `check` of `wavetank/test`, for programs only, and without writing files. It also rejects when the first seed gives two different runs, and when a goal of
- * `sometimes` was never reached, however few the seeds are. Programs without any check pass if they do not throw.
+ * `sometimes` was never reached, however few the seeds are.
  */
 export function check(plain: ProcessSystem, options: CheckOptions = {}): Promise<void> {
   noteShell(callingFiles());
@@ -46,19 +44,18 @@ async function checkPrograms(plain: ProcessSystem, options: CheckOptions): Promi
   validateOptions(options.scenario === undefined ? { seeds } : { scenario: options.scenario });
   const problem = problemWithFields(options, knownByName(OPTIONS), PLACES);
   if (problem !== undefined) throw new TypeError(`the options of check: ${problem}`);
-  const system = narrowSystem(plain as unknown as AnySystem, options);
+  const system = testedSystem(plain as unknown as AnySystem, options);
   const test = { system, options: { ...options, shrinkRuns } };
   if (options.scenario !== undefined) return checkScenario(test, String(options.scenario));
-  const swept = await sweepInTest(test, {
-    passes: ({ report }) => report.verdict === 'valid',
-    onResult({ report }) {
-      if (report.seed !== from || report.verdict !== 'valid') return;
-      if (divergenceOf(system, scenarioOfSeed(system, from), report) !== undefined)
-        throw new Error(`seed ${from} of "${system.name}": ${NOT_REPEATED}`);
-    },
+  const swept = await sweepInTest(test, ({ report }) => {
+    if (report.seed !== from || report.verdict !== 'valid') return;
+    if (divergenceOf(system, scenarioOfSeed(system, from), report) !== undefined)
+      throw new Error(`seed ${from} of "${system.name}": ${NOT_REPEATED}`);
   });
-  const [gap] = swept === undefined ? [] : gapsOf(swept);
-  if (gap !== undefined) throw new Error(gap);
+  if (swept === undefined) return;
+  demandValid(swept);
+  const missed = missedGoals(swept);
+  if (missed !== undefined) throw new Error(missed);
 }
 
 const OPTIONS = [

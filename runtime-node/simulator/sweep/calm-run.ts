@@ -4,7 +4,6 @@
  */
 
 import { failureOfSeed, type SweepPlan } from '../../../sim/sweep/report.js';
-import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import type { Outcome, RequestCounts } from '../../../sim/system/outcome.js';
 import { runSystem } from '../../../sim/system/run.js';
@@ -47,9 +46,6 @@ export async function runCalm(
   const { judgeCalmFailure } = sweepHooksOf(system);
   const judged = await judgeCalmFailure?.(system, { failure, report, scenario }, keepGoing);
   const endsSweep = judged?.endsSweep ?? false;
-  // Only warn: if the user has chosen one profile of faults, the properties may rely on those faults.
-  if (!endsSweep && profile !== ALL_PROFILES)
-    return { warnings: [...warnings, `a run of the profile ${calm.name} breaks "${failure.property}"`] };
   return {
     warnings,
     notes,

@@ -17,7 +17,7 @@ export function printFound(
 ): void {
   if (stream.isTTY) rewriteLine(stream, '');
   stream.write(
-    `found: ${oneLine(keyOf(failure), MAX_NAME_CHARS)}. Its report follows. To see it at once: ${again}\n`,
+    `found: ${oneLine(keyOf(failure), MAX_NAME_CHARS)}. Its report follows. To repeat it: ${again}\n`,
   );
 }
 

@@ -31,8 +31,6 @@ export interface ExplainOptions extends Tried {
   readonly shrinkRuns?: number;
   /** For the gallery of known bugs: marks the first step in which the buggy variant differs from the correct code. */
   readonly marksVariant?: boolean;
-  /** Gets a failure whose report takes a while, and the command that repeats it. */
-  readonly onFound?: ((failure: SweepFailure, again: string) => void) | undefined;
   /** Gets the report of the smallest run so far, if shrinking takes long. The final report replaces its files. */
   readonly onEarlyReport?: ((report: FailureReport) => void) | undefined;
   /** Shows no progress. */
@@ -73,16 +71,12 @@ export function explainFailure(
   };
   const whole = write(drawn, name);
   const { scenario } = whole;
-  const canShrink =
-    failure.property !== SAME_TWICE &&
-    isWorthShrinking(system, finding) &&
-    !isAboutCosts(system, failure.property);
+  const canShrink = isShrinkable(system, finding);
   const shrinks = canShrink && shrinkSeconds > 0;
   const again = (file: string): ReportCommand => ({
     label: 'again',
     command: againByFile(`${file}.json`, failure, options),
   });
-  if (shrinks) options.onFound?.(failure, again(name).command);
   const small = `${name}-small`;
   const tellEarly = (best: Scenario): boolean => {
     const run = watchRun(system, best, { isRecorded: true, marksVariant: options.marksVariant });
@@ -128,6 +122,11 @@ function explainLongRun({ failure, scenario, report }: Finding, options: Tried, 
   ];
   const reason = `the run has ${many(report.events, 'event')}, and at most ${MAX_RECORDED_EVENTS} are recorded`;
   return { name, report: { ...bareReport(failure, reason), commands } };
+}
+
+export function isShrinkable(system: AnySystem, finding: Finding): boolean {
+  const { property } = finding.failure;
+  return property !== SAME_TWICE && isWorthShrinking(system, finding) && !isAboutCosts(system, property);
 }
 
 /** A step that never returns makes each candidate slow. */

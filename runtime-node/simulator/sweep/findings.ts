@@ -5,7 +5,13 @@ import type { FailureReport } from '../../../sim/story/report.js';
 import type { SweepFailure } from '../../../sim/sweep/report.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { explainFailure, withAcceptLine, type Explained, type ExplainOptions } from './explain.js';
+import {
+  explainFailure,
+  isShrinkable,
+  withAcceptLine,
+  type Explained,
+  type ExplainOptions,
+} from './explain.js';
 import { nameOf, writeScenario, type Finding } from './failure-files.js';
 import { claimName } from './failure-names.js';
 import { FirstFindings, type Placed } from './first-findings.js';
@@ -18,11 +24,17 @@ export interface Told extends Explained {
   readonly isPrinted?: true;
 }
 
+export interface Due extends Placed {
+  readonly shrinkSeconds: number | undefined;
+}
+
 export interface Findings {
   /** @param place the index of the scenario in its sweep. */
   add(finding: Finding, place: number): void;
   /** The worst finding: broken properties rank before undecided runs, and early ones before late ones. */
   worst(): Finding | undefined;
+  /** The failures that still need a report, each with its share of the time for shrinking. It names each before that begins. */
+  due(): Iterable<Due>;
   /** Shrinks the first failure of each group, and writes the files that must outlive the sweep. */
   keep(): void;
   /** The results of `keep` for each group of broken properties, the worst first. */
@@ -35,6 +47,10 @@ export interface FindingsOptions extends ExplainOptions {
   readonly from: number;
   readonly guided?: boolean;
   readonly keepGoing?: boolean;
+  /** Gets a failure whose report takes a while, and the command that repeats it. */
+  readonly onFound?: ((failure: SweepFailure, again: string) => void) | undefined;
+  /** The caller makes all reports from `due`, also those of the comparison. */
+  readonly leavesReports?: true;
   /** Gets the report of each finding of the comparison at once. */
   readonly onReport?: (report: FailureReport) => void;
 }
@@ -81,10 +97,28 @@ export function createFindings(system: AnySystem, sweep: FindingsOptions): Findi
 
   /** The first finding of the comparison. Its findings rank before those of the seeds, and each gets a report. */
   let compared: Finding | undefined;
+  const isOfComparison = ({ finding }: Placed): boolean => finding.failure.profile === COMPARISON;
+  const dueNow = (): readonly Placed[] => {
+    const broken = firsts.broken();
+    return keepGoing || broken.some(isOfComparison) ? broken : broken.slice(0, 1);
+  };
+
+  function* due(): Generator<Due, undefined> {
+    const broken = dueNow();
+    for (const { finding, place } of broken) {
+      const isNamed = keepGoing || isOfComparison({ finding, place });
+      if (!isNamed && shrinkSeconds !== 0 && isShrinkable(system, finding))
+        onFound?.(finding.failure, again(finding.failure));
+      yield { finding, place, shrinkSeconds: shrinkSeconds && shrinkSeconds / broken.length };
+    }
+  }
+
   return {
+    due,
     add(finding, place) {
       const { failure } = finding;
-      if (failure.profile === COMPARISON) {
+      const isCompared = failure.profile === COMPARISON;
+      if (isCompared && sweep.leavesReports !== true) {
         const each = explain({ finding, place }, sweep);
         compared ??= finding;
         told.push({ ...each, ...(onReport && { isPrinted: true }) });
@@ -94,20 +128,14 @@ export function createFindings(system: AnySystem, sweep: FindingsOptions): Findi
       firsts.add({ finding, place });
       if (guided) commands.set(failure, againByGuide(place, sweep.from, sweep));
       if (guided && early.length < MAX_FILES) early.push({ finding, place });
-      if (keepGoing && firsts.broken().length > known && failure.isBehindThrow !== true)
+      if ((keepGoing || isCompared) && firsts.broken().length > known && failure.isBehindThrow !== true)
         onFound?.(failure, again(failure));
     },
     worst: () => compared ?? firsts.worst()?.finding,
     keep() {
-      const broken = firsts.broken().slice(0, keepGoing ? undefined : 1);
-      const options = {
-        ...sweep,
-        shrinkSeconds: shrinkSeconds && shrinkSeconds / broken.length,
-        onFound: keepGoing ? undefined : onFound,
-      };
-      for (const placed of broken) told.push(explain(placed, options));
+      for (const each of due()) told.push(explain(each, { ...sweep, shrinkSeconds: each.shrinkSeconds }));
       if (!guided) return;
-      const written = new Set(broken.map(({ finding }) => finding));
+      const written = new Set(dueNow().map(({ finding }) => finding));
       for (const placed of [...early, firsts.worst()])
         if (placed !== undefined && !written.has(placed.finding)) {
           written.add(placed.finding);

@@ -3,6 +3,8 @@
 import { COMPARISON } from '../../../sim/sweep/comparison-summary.js';
 import { SAME_TWICE, type SweepFailure } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
+import { STORE_NAME } from '../../modules/trace-source.js';
+import { isInUsersProject } from '../../modules/users-project.js';
 import { quoted } from '../../support/quoted.js';
 
 /** The flags of a command that choose the system and its scenarios. */
@@ -41,8 +43,9 @@ export function againByGuide(number: number, from: number, tried: Tried): string
 }
 
 /** The options that decide which scenario a seed has. */
-function drawing({ profile, threads }: Tried): readonly string[] {
+function drawing({ system, profile, threads }: Tried): readonly string[] {
   return [
+    ...(system === undefined && isInUsersProject() ? ['--system', STORE_NAME] : []),
     ...(profile === ALL_PROFILES ? [] : ['--profile', profile]),
     ...(threads === undefined ? [] : ['--threads', String(threads)]),
   ];

@@ -9,17 +9,17 @@ import {
   remainderOfComparison,
 } from '../../../sim/sweep/comparison-summary.js';
 import { many } from '../../../sim/story/rows.js';
-import { evidenceLines, gapsInEvidence, warningsOf } from '../../../sim/sweep/evidence.js';
+import { evidenceLines, warningsOf } from '../../../sim/sweep/evidence.js';
 import { acceptedLines, groupNameOf, groupsOf } from '../../../sim/sweep/groups.js';
 import { PURITY_SAMPLE } from '../../../sim/sweep/purity-sample.js';
 import { IMPURE } from '../../../sim/system/guard.js';
 import { warningLines } from '../../../sim/system/outcome.js';
 import {
   isOfCalmRun,
-  neverChecked,
+  isThorough,
   neverReached,
-  remediesOf,
   seedsDone,
+  sortedFindingsOf,
   untestedBy,
   verdictOf,
   wouldHaveShown,
@@ -36,12 +36,13 @@ export function sweepJson(report: SweepReport, again: Again): object {
   const { valid, invalid, unknown } = report.verdicts;
   // These fields are left out, because `warnings` and `untested` already have their results.
   const { failures, reads: _, doubts: __, remedies: ___, uncalled: ____, findings: _____, ...rest } = report;
-  const gaps = [...untestedBy(report), ...remediesOf(report)];
+  const gaps = untestedBy(report);
+  const warnings = warningsOf(report, isThorough(report));
   return {
     verdict: verdictOf(report),
     seeds: valid + invalid + unknown,
     ...rest,
-    ...(warningsOf(report).length > 0 && { warnings: warningsOf(report) }),
+    ...(warnings.length > 0 && { warnings }),
     ...(gaps.length > 0 && { untested: gaps }),
     neverReached: neverReached(report),
     failures: failures.map((failure) => ({ ...failure, reproduce: again(failure) })),
@@ -75,9 +76,7 @@ export function describeSweep(report: SweepReport, again: Again, told: readonly 
       : [`vacuous: in ${many(vacuous, 'valid seed')} the faults left no client an answer`]),
     ...(missed.length === 0 ? [] : [`never reached: ${missed.join('; ')}`]),
     ...closingLines(report),
-    ...(verdict === 'invalid'
-      ? []
-      : [...untestedBy(report), ...remediesOf(report)].map((gap) => `untested: ${gap}`)),
+    ...(verdict === 'invalid' ? [] : untestedBy(report).map((gap) => `untested: ${gap}`)),
     ...groupLines(report, again, told),
   ].join('\n');
 }
@@ -90,7 +89,7 @@ export function closingLines(report: SweepReport): readonly string[] {
     ...checksOf(report),
     ...unjudgedLines(report),
     ...acceptedLines(report),
-    ...warningLines(warningsOf(report)),
+    ...warningLines(warningsOf(report, isThorough(report))),
   ];
 }
 
@@ -141,10 +140,7 @@ function verdictLine(report: SweepReport): string {
 
 /** Why a sweep is `unknown` although none of its seeds is. Later lines have the details. */
 function whyUnknown(report: SweepReport): string | undefined {
-  if (gapsInEvidence(report).length > 0) return 'too few requests succeeded';
-  if (untestedBy(report).length > 0) return 'a part is untested';
-  if (neverChecked(report).length > 0) return 'a check had nothing to look at';
-  return neverReached(report).length > 0 ? 'a goal was never reached' : undefined;
+  return sortedFindingsOf(report).untested[0]?.rule;
 }
 
 function checksOf({ checked = {}, judged = {} }: SweepReport): readonly string[] {

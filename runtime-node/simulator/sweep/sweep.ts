@@ -13,6 +13,7 @@ import {
   firstSeedForRareGoals,
   goalsOf,
   isOfCalmRun,
+  needsMoreSeeds,
   seedsDone,
   seedsToRun,
   type SweepFailure,
@@ -21,6 +22,7 @@ import {
 import { ALL_PROFILES, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import { addOutcomes } from '../../../sim/system/outcome.js';
+import { ENOUGH_SEEDS } from '../../../sim/system/property.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { packageVersion } from '../../support/version.js';
 import { runCalm } from './calm-run.js';
@@ -60,6 +62,11 @@ export async function runSweep(system: AnySystem, given: SweepOptions): Promise<
     calm?.endsSweep === true
       ? { ...start, count: options.seeds ?? 0 }
       : await runPhases(system, options, start);
+  // The steps are fixed, so the number of jobs does not change the seeds.
+  while (options.mayGoOn === true && calm?.finding === undefined && needsMoreSeeds(report)) {
+    const seeds = Math.min(ENOUGH_SEEDS, 2 * seedsDone(report));
+    report = await runSeeds(system, { ...options, seeds }, { ...report, count: seeds });
+  }
   // A failing seed takes precedence, so that the run without faults does not change what a sweep finds.
   const isKnown = (failure: SweepFailure): boolean =>
     keepGoing

@@ -57,6 +57,7 @@ interface Copy {
 export function createApplication(
   entities: readonly Entity[],
   fakeOf: (name: string) => unknown,
+  effects: readonly { readonly name: string }[] = [],
 ): Application {
   const committed = new Map<string, Committed>();
   /** Each check has its own states. The entry of `null` is that of the simulator. */
@@ -118,7 +119,11 @@ export function createApplication(
       parameters: ['world'],
       given: (check) => [worldOf(check, isQuiet, hasTimers)],
       inspected: (check) => [
-        { ...worldOf(check, isQuiet, hasTimers), states: [...statesOf(check).values()] },
+        {
+          ...worldOf(check, isQuiet, hasTimers),
+          states: [...statesOf(check).values()],
+          fake: effects.map(({ name }) => fakeOf(name)),
+        },
       ],
     }),
   };

@@ -147,7 +147,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
   });
   const lostCalls = createLostCalls(histories, fakes);
   const newApplication = (): Application =>
-    createApplication(versions.at(-1) ?? [], (name) => fakes.stateOf(name));
+    createApplication(versions.at(-1) ?? [], (name) => fakes.stateOf(name), effects);
   let application = newApplication();
   const isQuiet = (): boolean => mail.isQuiet() && fakes.isQuiet();
 

@@ -3,7 +3,7 @@
 import { acceptedAs, warningsOfAccept, type FailureOptions } from '../accept.js';
 import { addOutcomes } from '../outcome.js';
 import type { Report } from '../run-report.js';
-import { finding, kindOf, sortFindings, untestedText } from './finding.js';
+import { finding, kindOf, nameOf, sortFindings, untestedText } from './finding.js';
 import { verdictOfKinds } from './kinds.js';
 
 export function concluded(report: Report, accept: FailureOptions['accept']): Report {
@@ -15,7 +15,8 @@ function withoutAccepted(plain: Report, accept: FailureOptions['accept']): Repor
   const { failure } = plain;
   if (failure === undefined || accept === undefined) return plain;
   const warnings = warningsOfAccept(accept, failure, Object.keys({ ...plain.checked, ...plain.judged }));
-  const report = { ...plain, ...addOutcomes({ warnings: [...(plain.warnings ?? []), ...warnings] }) };
+  const advice = warnings.map((text) => finding('an entry of accept does not fit', text));
+  const report = { ...plain, findings: [...(plain.findings ?? []), ...advice] };
   const name = acceptedAs(accept, failure);
   if (name === undefined) return report;
   return {
@@ -40,6 +41,10 @@ function withFindings(whole: Report, accept: FailureOptions['accept']): Report {
     ...(accepted.length > 0 && {
       accepted: { ...report.accepted, ...Object.fromEntries(accepted.map((name) => [name, 1])) },
     }),
-    ...(verdict !== report.verdict && { verdict, excuse: untested.map(untestedText).join('\n') }),
+    ...(verdict !== report.verdict && {
+      verdict,
+      excuse: untested.map(untestedText).join('\n'),
+      untestedAs: untested.map(nameOf)[0] ?? '',
+    }),
   };
 }

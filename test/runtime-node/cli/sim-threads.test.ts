@@ -15,7 +15,7 @@ describe('sim --threads', () => {
 
   it('is refused beyond its limit, and for a system of a user', async () => {
     await expect(loadSystem(undefined, 'all', 65)).rejects.toThrow('at most 64');
-    await expect(loadSystem('mine.ts', 'all', 2)).rejects.toThrow('leave out --threads or --system');
+    await expect(loadSystem('mine.ts', 'all', 2)).rejects.toThrow('leave out --threads');
   });
 
   it('is in the command that repeats a failure', () => {

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -332,24 +332,34 @@ describe('wavetank sim', () => {
     expect(refused.errors).toContain('has both wavetank.system.mjs and wavetank.system.ts');
   });
 
-  it('takes the store for a profile that only the store has, and says so', async () => {
+  it('refuses a profile that only the store has, unless the store is named', async () => {
     writeFileSync(join(folder, 'wavetank.system.mjs'), readFileSync(writeSystem('sound')));
 
-    const { output, errors } = await wavetank('sim', '--profile', 'damage', '--schema');
+    const refused = await wavetank('sim', '--profile', 'damage', '--schema');
+    const named = await wavetank('sim', '--system', 'wavetank:store', '--profile', 'damage', '--schema');
 
-    expect(JSON.parse(output)).toMatchObject({ properties: { system: { enum: ['key-value'] } } });
-    expect(errors).toContain('has no profile "damage", so this simulates');
+    expect(refused).toMatchObject({
+      exitCode: 2,
+      errors: expect.stringContaining('has no profile "damage"'),
+    });
+    expect(JSON.parse(named.output)).toMatchObject({ properties: { system: { enum: ['key-value'] } } });
   });
 
-  it('does not let the store pass for a project that lacks its system file', async () => {
-    mkdirSync(join(folder, 'node_modules/wavetank'), { recursive: true });
-    const noted = await wavetank('sim', '--profiles');
-    writeFileSync(join(folder, 'wavetank.requests.jsonl'), '');
-    const refused = await wavetank('sim', '--seeds', '1');
+  it.each([
+    ['system.ts', ['--seed', '1'], '--system wavetank:store simulates'],
+    ['package.json', ['--seeds', '1', '--threads', '2'], '--system wavetank:store simulates'],
+    [
+      'wavetank.requests.jsonl',
+      ['--seeds', '1'],
+      'has wavetank.requests.jsonl, but no wavetank.system.* file',
+    ],
+  ])('does not let the store pass for a project with %s', async (file, flags, words) => {
+    writeFileSync(join(folder, file), '{}');
 
-    expect([noted.exitCode, refused.exitCode]).toEqual([0, 2]);
-    expect(noted.errors).toContain("this simulates Wavetank's own store");
-    expect(refused.errors).toContain('has wavetank.requests.jsonl, but no wavetank.system.* file');
+    expect(await wavetank('sim', ...flags)).toMatchObject({
+      exitCode: 2,
+      errors: expect.stringContaining(words),
+    });
   });
 
   long.it('shows the single failure of merged shards with its command', async () => {

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { describeSweep } from '../../../runtime-node/simulator/sweep/sweep-text.js';
-import { evidenceLines, gapsInEvidence, warningsOf } from '../../../sim/sweep/evidence.js';
+import { evidenceLines, findingsOfCounts, gapsInEvidence, warningsOf } from '../../../sim/sweep/evidence.js';
+import { nameOf, sortFindings } from '../../../sim/system/findings/finding.js';
 import { beginSweep, verdictOf } from '../../../sim/sweep/report.js';
 import {
   addOutcomes,
@@ -65,10 +66,18 @@ it('shows a refusal before the timeouts that faults explain', () => {
   expect(gapsInEvidence(sum)).toEqual([expect.stringMatching(/who\?$/)]);
 });
 
-it('warns of a property that had nothing to judge, unless silence is what it wants', () => {
-  expect(warningsOf({ judged: { idle: 0, busy: 3, 'watch.logLine': 0 } })).toEqual([
-    '"idle" never had anything to judge',
-  ]);
+it('leaves a property untested that had nothing to judge, unless silence is what it wants', () => {
+  const findings = findingsOfCounts({ judged: { idle: 0, busy: 3, 'watch.logLine': 0 } }, false);
+
+  expect(sortFindings(findings).untested.map(nameOf)).toEqual(['a check saw nothing: idle']);
+});
+
+it('leaves a final request untested that no run has sent, but not one that some runs have skipped', () => {
+  const sorted = (sent: number) =>
+    sortFindings(findingsOfCounts({ requests: { sum: { group: 'final', sent, succeeded: sent, skipped: 2 } } }, false));
+
+  expect(sorted(0).untested.map(nameOf)).toEqual(['a final request is never sent: sum']);
+  expect(sorted(1)).toMatchObject({ untested: [], warnings: [expect.stringContaining('skipped in 2 runs')] });
 });
 
 it('adds up to the same lines in any order', () => {

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
 import { FAILURE_PAGE } from './bugs/failure-page.js';
+import { VERDICTS } from './bugs/verdicts.js';
 import { FORMS } from './bugs/forms.js';
 import { HOSTS } from './bugs/hosts.js';
 import { NODE_HEALTH } from './bugs/node-health.js';
@@ -45,6 +46,7 @@ const ALL = [
   ...BUGS,
   ...Object.values(NODE_HEALTH).flat(),
   ...Object.values(FORMS).flat(),
+  ...Object.values(VERDICTS).flat(),
   ...Object.values(FAILURE_PAGE).flat(),
   ...Object.values(HOSTS).flat(),
   ...Object.values(ASSERTIONS).flat(),

@@ -1,6 +1,7 @@
 /** Inspects the arguments of a check. It runs none of the user's code: it calls no getter, and does not look into a proxy. */
 
 import { types } from 'node:util';
+import { StoredMap } from '../../../../core/replicated/stored-map.js';
 import { ITEMS, VALUES, type Path } from './source-reads.js';
 
 const MAX_VALUES = 10_000;
@@ -28,6 +29,8 @@ function partsOf(value: object, step: string): Iterable<unknown> | undefined {
     if (field === undefined) return step in value ? undefined : [];
     return 'value' in field ? [field.value] : undefined;
   }
+  // Its entries are not in the base class.
+  if (value instanceof StoredMap) return step === ITEMS ? value.entries() : value.values();
   if (types.isMap(value))
     return step === ITEMS ? Map.prototype.entries.call(value) : Map.prototype.values.call(value);
   if (types.isSet(value)) return Set.prototype.values.call(value);

@@ -4,6 +4,7 @@
  * the data has had it, so a correct check soon costs nothing.
  */
 
+import { finding, type Finding } from '../../../../sim/system/findings/finding.js';
 import type { CheckSite, Inspector } from '../../../../sim/system/inspector.js';
 import type { Outcome } from '../../../../sim/system/outcome.js';
 import { addReads, keyOfRead, MAX_FIELDS, type Read } from '../../../../sim/system/reads.js';
@@ -35,13 +36,14 @@ const analyses = new Map<string, Analysis>();
 export function createInspector(): Inspector {
   const open = new WeakMap<object, { questions: readonly Question[] }>();
   const reads = new Map<string, Read>();
-  const warnings = new Set<string>();
+  const silent: Finding[] = [];
   /** By the name of a request: a check that compares with it. */
   const requestNames = new Map<string, string>();
 
   function begin(site: CheckSite, code: object): readonly Question[] {
     const { reads: all, premises, lostReport } = analyse(code);
-    if (site.reportsByText === true && lostReport !== undefined) warnings.add(`${site.name} ${lostReport}`);
+    if (site.reportsByText === true && lostReport !== undefined)
+      silent.push(finding('a check reports nothing', `${site.name} ${lostReport}`, site.name));
     for (const { path, texts } of all)
       if (NAMES_OF_REQUESTS.includes(inWords(site, path)))
         for (const text of texts) requestNames.set(text, site.name);
@@ -67,11 +69,14 @@ export function createInspector(): Inspector {
       const names = Object.keys(requests);
       const strangers = [...requestNames]
         .filter(([name]) => !names.includes(name))
-        .map(
-          ([name, check]) =>
+        .map(([name, check]) =>
+          finding(
+            'a check names an unknown request',
             `${check} compares \`name\` with ${JSON.stringify(name)}, but the requests are ${names.join(', ')}`,
+            name,
+          ),
         );
-      return { reads: Object.fromEntries(reads), warnings: [...warnings, ...strangers] };
+      return { reads: Object.fromEntries(reads), findings: [...silent, ...strangers] };
     },
   };
 }
@@ -140,5 +145,8 @@ function premiseQuestion(site: CheckSite, { path, text }: Premise): Question {
 /** Formats a path, such as `cluster.up[].state.role`. */
 function inWords({ parameters }: CheckSite, [place, ...steps]: Path): string {
   const rest = steps.map((step) => (step === ITEMS || step === VALUES ? '[]' : `.${step}`)).join('');
-  return `${parameters[Number(place)] ?? 'argument'}${rest}`.replace(/^world\.states\[\]/, 'states(…)');
+  return `${parameters[Number(place)] ?? 'argument'}${rest}`.replace(
+    /^(?:world|outside)\.(states|fake)\[\]/,
+    '$1(…)',
+  );
 }

@@ -118,9 +118,9 @@ export function readsOf(code: FunctionNode): { reads: readonly SourceRead[]; pre
       if (TESTS_ITEMS.includes(method)) return use(apply(each, [item], scope), 'tested');
       return apply(each, /^(map|flatMap|forEach)$/.test(method) ? [item] : [], scope);
     });
-    // In place of the function `states`, the inspector gets the list of its results.
+    // In place of the functions `states` and `fake`, the inspector gets the lists of their results.
     if (owner === undefined) return below(target, ITEMS);
-    if (method === 'states') return below(below(target, method), ITEMS);
+    if (method === 'states' || method === 'fake') return below(below(target, method), ITEMS);
     if (method === 'map') return listOf(result);
     if (method === 'flatMap') return listOf(below(result, ITEMS));
     if (method === 'entries') return listOf({ type: 'Entry', value: item });

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { afterEach, expect, it, vi } from 'vitest';
 import { mustBeAwaited } from '../../../../runtime-node/simulator/check/awaited.js';
 
@@ -41,7 +42,18 @@ it('warns under other runners, but not of a promise that is awaited or returned'
   await nextTask();
   expect(write).not.toHaveBeenCalled();
 
-  void beginIn(undefined);
+  const late = beginIn(undefined);
   await nextTask();
+  await late;
   expect(write.mock.calls).toEqual([[expect.stringMatching(/^warning: nothing waits for check/)]]);
+});
+
+it.each([
+  ['nothing awaits', 'mustBeAwaited(Promise.resolve()); setTimeout(() => process.exit(0), 1);', 1],
+  ['is awaited late', 'const late = mustBeAwaited(Promise.resolve()); setTimeout(() => late.then(), 1);', 0],
+])('decides the exit code of another runner by a result that %s', (_, code, status) => {
+  const file = new URL('../../../../dist/runtime-node/simulator/check/awaited.js', import.meta.url);
+  const source = `import { mustBeAwaited } from ${JSON.stringify(file)}; ${code}`;
+
+  expect(spawnSync(process.execPath, ['--input-type=module', '-e', source]).status).toBe(status);
 });

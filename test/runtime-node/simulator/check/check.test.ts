@@ -129,6 +129,63 @@ it('fails when the verdict is unknown', async () => {
   );
 });
 
+it('lets `accept` excuse a gap by its name, and no other', async () => {
+  const system = echo(0);
+  const accepting = (name: string): AnySystem => ({
+    ...system,
+    accept: { [name]: 'it is rare' },
+    begin: (scenario, context) => ({
+      ...system.begin(scenario, context),
+      checked: () => ({ a: true, b: false }),
+    }),
+  });
+  const options = { seeds: 1, profile: 'calm' };
+
+  await expect(check(accepting('a check saw nothing: a'), options)).rejects.toThrow(
+    'accept: { "a check saw nothing: b": ',
+  );
+  await expect(check(accepting('a check saw nothing: b'), options)).resolves.toBeUndefined();
+});
+
+it('goes on beyond its default seeds until a goal is reached, or is out of reach', async () => {
+  const system = echo(0);
+  const reachedIn = (lucky: number): AnySystem => ({
+    ...system,
+    sometimes: ['the moon'],
+    begin(scenario, context) {
+      if (scenario.seed === lucky) context.reach('the moon');
+      seeds = Math.max(seeds, scenario.seed);
+      return system.begin(scenario, context);
+    },
+  });
+  let seeds = 0;
+
+  await check(reachedIn(7), { profile: 'calm' });
+  expect(seeds).toBe(100);
+  await check(reachedIn(150), { profile: 'calm' });
+  expect(seeds).toBe(200);
+  await expect(check(reachedIn(201), { profile: 'calm' })).rejects.toThrow('none of 200 seeds reached');
+});
+
+it('has no verdict on a system that got checks after it was finished', async () => {
+  const system = { ...echo(0), always: { never: () => false } };
+
+  await expect(check(system, { seeds: 1 })).rejects.toThrow('added to the finished system');
+});
+
+it('names its failure before it shrinks it', async () => {
+  const said: string[] = [];
+  vi.spyOn(process.stderr, 'write').mockImplementation((text) => {
+    said.push(`${String(text)} with files: ${readdirSync('.').length}`);
+    return true;
+  });
+
+  await expect(check(echo(1))).rejects.toThrow();
+  vi.restoreAllMocks();
+
+  expect(said[0]).toMatch(/^found: linearizability\..*WAVETANK_SEED=1 npm test\n with files: 0$/);
+});
+
 it('lets the variables override the options', async () => {
   expect(await seedsOf({ from: 5, seeds: 2 })).toEqual([5, 6]);
   vi.stubEnv('WAVETANK_SEEDS', '3');

@@ -223,7 +223,7 @@ const MISTAKES: readonly Mistake[] = [
     CHECK_KINDS,
     'reads a misspelt field',
     ({ misreads }) => ({ it: misreads }),
-    'valid',
+    'unknown',
     /"it" reads \S+\.coumt, which was never there. Did you mean "count"\?/,
   ),
   ...inEach(
@@ -318,7 +318,7 @@ describe.each(Object.entries(FORMS) as [FormName, Form][])('%s', (_name, form) =
 });
 
 it.each(['machine', 'programs'] as const)(
-  'an entry "liveness" covers each `eventually` of %s as in release 0.6.0, with a warning',
+  'an entry "liveness" covers no `eventually` of %s',
   async (name) => {
     const { define } = FORMS[name];
 
@@ -326,10 +326,8 @@ it.each(['machine', 'programs'] as const)(
       define({ eventually: { a: no, b: no }, accept: { liveness: reason } }),
     );
 
-    expect(text).toContain('0 failed');
-    expect(text).toContain(
-      '"liveness" covers every `eventually`, so it hides new bugs too. Accept "a" instead',
-    );
+    expect(text).toContain('1 failed');
+    expect(text).toContain('"liveness" covers no `eventually`. Accept "a" by its name');
   },
 );
 
@@ -434,7 +432,7 @@ describe('mistakes that only one form allows', () => {
     [
       'an invariant of an entity misreads',
       ofEntity({ always: { it: FORMS.replicated.misreads } }),
-      'valid',
+      'unknown',
       'Did you mean "count"?',
     ],
     [

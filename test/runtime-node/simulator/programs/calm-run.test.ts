@@ -46,6 +46,21 @@ describe('the calm run', () => {
     });
   });
 
+  it('fails the sweep also if the user has chosen a profile', async () => {
+    let runs = 0;
+    const watch = () => ({ atEnd: () => ((runs += 1) === 1 ? 'only calm' : undefined) });
+    const system = defineProcesses({ name: 'first', processes: { a: await folder.program('') }, watch });
+
+    const report = await runSweep(system as unknown as AnySystem, {
+      from: 1,
+      seeds: 1,
+      quiet: true,
+      profile: 'crashes',
+    });
+
+    expect([verdictOf(report), report.failures[0]?.profile]).toEqual(['invalid', 'calm']);
+  });
+
   it('lets a process exit until its peer is up, but not for ever', async () => {
     const run = async (peer: string) =>
       (await runWith({ a: await folder.program(NEEDS_PEER), peer: await folder.program(peer) })).failure;
@@ -109,7 +124,14 @@ describe('the report of programs', () => {
     const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     onTestFinished(() => write.mockRestore());
 
-    await check(defineProcesses({ name: 'secret', processes: { a, b: a } }), { seeds: 3 });
+    await check(
+      defineProcesses({
+        name: 'secret',
+        processes: { a, b: a },
+        atEnd: { ends: ({ exits }) => exits.length > 0 },
+      }),
+      { seeds: 3 },
+    );
 
     expect(write.mock.calls.join().match(/warning: .*\.env/g)).toHaveLength(1);
   });

@@ -1,4 +1,4 @@
-/** The warnings about checks that do not look at what they get. The checks are texts, because their types would refuse the mistakes. */
+/** The findings about checks that do not look at what they get. The checks are texts, because their types would refuse the mistakes. */
 
 import { runInThisContext } from 'node:vm';
 import * as fc from 'fast-check';
@@ -9,11 +9,15 @@ import { sweepJson } from '../../../../runtime-node/simulator/sweep/sweep-text.j
 import { runSweep } from '../../../../runtime-node/simulator/sweep/sweep.js';
 import {
   createMachine,
+  defineEffect,
   defineEntity,
+  defineReplicated,
   defineSystem,
   entitySystem,
 } from '../../../../runtime-node/wavetank.js';
-import { warningsOf } from '../../../../sim/sweep/evidence.js';
+import { findingsOfCounts } from '../../../../sim/sweep/evidence.js';
+import { chooseProfile } from '../../../../sim/system/choose-profile.js';
+import { sortFindings } from '../../../../sim/system/findings/finding.js';
 import { addOutcomes, type Outcome } from '../../../../sim/system/outcome.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
 import { useFolder } from '../programs/support.js';
@@ -28,6 +32,11 @@ function outcomeOf(source: string, ...facts: readonly unknown[]): Outcome {
   const code = codeOf(source);
   for (const fact of facts) inspector.see(site, code, [fact]);
   return inspector.outcome({});
+}
+
+function untestedIn(outcome: Outcome): readonly string[] {
+  const all = [...(outcome.findings ?? []), ...findingsOfCounts(outcome, true)];
+  return sortFindings(all).untested.map(({ text }) => text);
 }
 
 const SEAT = {
@@ -57,8 +66,8 @@ describe('a check', () => {
     ["(f) => f.status !== 'sold' || f.paid", 'can only fail if fact.status is "sold"'],
     ["(f) => { f.paid ? 'wrong' : undefined; }", 'does not return it'],
     ['(f) => { try { assert.ok(f.paid); } catch (e) { console.error(e); } }', 'catches its own assertion'],
-  ])('gets a warning: %s', (source, words) => {
-    expect(warningsOf(outcomeOf(source, SEAT))).toEqual([expect.stringContaining(words)]);
+  ])('leaves the verdict open: %s', (source, words) => {
+    expect(untestedIn(outcomeOf(source, SEAT))).toEqual([expect.stringContaining(words)]);
   });
 
   it.each([
@@ -81,15 +90,15 @@ describe('a check', () => {
     '(f) => { try { assert.ok(f.paid); } catch (e) { errors.push(e); } }',
     '(f) => { try { assert.ok(f.paid); } catch (e) { return e.message; } }',
     '((f) => f.stock < 0).bind(null)',
-  ])('gets none: %s', (source) => {
-    expect(warningsOf(outcomeOf(source, SEAT))).toEqual([]);
+  ])('is fine: %s', (source) => {
+    expect(untestedIn(outcomeOf(source, SEAT))).toEqual([]);
   });
 
   it('may read a key of a dictionary, or a field of a rare kind of fact', () => {
     const counts = outcomeOf('(f) => f.counts.lost > 0', { counts: {} }, { counts: { kept: 1 } });
     const kinds = outcomeOf("(f) => f.type === 'c' && f.n > 0", { type: 'a' }, { type: 'b', m: 1 });
 
-    expect([counts, kinds].flatMap(warningsOf)).toEqual([]);
+    expect([counts, kinds].flatMap(untestedIn)).toEqual([]);
   });
 
   it('may read a field that only another seed has, in either order', () => {
@@ -97,14 +106,14 @@ describe('a check', () => {
       outcomeOf('(f) => f.stock < 0', fact),
     ) as [Outcome, Outcome];
 
-    expect(warningsOf(without)).toHaveLength(1);
-    expect([addOutcomes(without, withIt), addOutcomes(withIt, without)].flatMap(warningsOf)).toEqual([]);
+    expect(untestedIn(without)).toHaveLength(1);
+    expect([addOutcomes(without, withIt), addOutcomes(withIt, without)].flatMap(untestedIn)).toEqual([]);
   });
 
-  it('gets no warning from a sweep that has failed', () => {
+  it('has no finding in a sweep that has failed', () => {
     const failed = { ...outcomeOf('(f) => f.stock < 0', SEAT), verdicts: { invalid: 1 } };
 
-    expect(warningsOf(failed)).toEqual([]);
+    expect(untestedIn(failed)).toEqual([]);
   });
 
   it('is inspected without a call of a getter or a trap', () => {
@@ -118,7 +127,7 @@ describe('a check', () => {
 
     const outcome = outcomeOf('(f) => f.own.n > 0 || f.hidden.n > 0 || f.other', fact);
 
-    expect([calls, warningsOf(outcome)]).toEqual([0, []]);
+    expect([calls, untestedIn(outcome)]).toEqual([0, []]);
   });
 
   it('leaves a bounded record', () => {
@@ -131,7 +140,7 @@ describe('a check', () => {
     // The argument itself is one of the 64 reads.
     expect(reads).toHaveLength(63);
     expect(reads[0]).toMatchObject({ fields: { length: 30 } });
-    expect(warningsOf(outcome)).toHaveLength(20);
+    expect(untestedIn(outcome)).toHaveLength(20);
   });
 });
 
@@ -140,9 +149,9 @@ describe('a sweep', () => {
     const report = await runSweep(system as AnySystem, { from: 1, seeds: 1, quiet: true });
     return sweepJson(report, () => '');
   }
-  const validWith = (...words: readonly string[]): object => ({
-    verdict: 'valid',
-    warnings: expect.arrayContaining(words.map((each): unknown => expect.stringContaining(each))) as unknown,
+  const unknownWith = (...words: readonly string[]): object => ({
+    verdict: 'unknown',
+    untested: expect.arrayContaining(words.map((each): unknown => expect.stringContaining(each))) as unknown,
   });
 
   it('inspects the properties and the judge of a machine', async () => {
@@ -166,7 +175,7 @@ describe('a sweep', () => {
     const json = await sweep(system);
 
     expect(json).toMatchObject(
-      validWith('clients.judge reads history[].failed', '"actors.desk.next"', '"b" reads history[].type'),
+      unknownWith('clients.judge reads history[].failed', '"actors.desk.next"', '"b" reads history[].type'),
     );
     expect(json).not.toHaveProperty('reads');
   });
@@ -183,8 +192,56 @@ describe('a sweep', () => {
       always: { b: ({ states }) => Object.keys(states(seat)).length === 0 },
     });
 
-    expect(await sweep(system)).toMatchObject(
-      validWith('only fail if state.paid is true', '"b" lists states(…)'),
+    expect(await sweep(system)).toMatchObject({
+      ...unknownWith('"b" lists states(…)'),
+      // One seed is too few to say that it never is.
+      warnings: expect.arrayContaining([
+        expect.stringContaining('only fail if state.paid is true'),
+      ]) as unknown,
+    });
+  });
+
+  const pay = defineEffect({
+    name: 'pay',
+    timeoutMs: 1_000,
+    idempotencyKey: 'perCall',
+    run: async (_: number) => 1,
+    fake: { initial: { charges: 0 }, receive: (state) => (state.charges += 1) },
+  });
+  const ofFake = ({ fake }: { fake(effect: object): { charge: number } }) => !(fake(pay).charge > 1_000);
+
+  it('inspects the entries of a replicated map, and the fakes at the end', async () => {
+    const system = defineReplicated({
+      name: 'jobs',
+      effects: [pay],
+      initial: { jobs: new Map<number, { paid: boolean }>() },
+      apply(state, id: number, { send }) {
+        state.jobs.set(id, { paid: false });
+        send(pay, id);
+      },
+      commands: fc.nat(3),
+      always: { a: codeOf('({ jobs }) => [...jobs.values()].every((job) => !job.isPaid)') },
+      atEnd: {
+        b: ((_: unknown, outside: Parameters<typeof ofFake>[0]) =>
+          !(outside.fake(pay).charge > 1_000)) as never,
+      },
+    });
+
+    expect(await sweep(chooseProfile(system, 'calm'))).toMatchObject(
+      unknownWith('"a" reads state.jobs[].isPaid', '"b" reads fake(…).charge'),
+    );
+  });
+
+  it('inspects the fakes that a property of entities reads', async () => {
+    const till = defineEntity({
+      name: 'till',
+      initial: {},
+      receive: (_, cents: number, { send }) => send(pay, cents),
+      messages: fc.nat(3),
+    });
+
+    expect(await sweep(entitySystem([till, pay], { atEnd: { b: ofFake as never } }))).toMatchObject(
+      unknownWith('"b" reads fake(…).charge'),
     );
   });
 
@@ -205,7 +262,11 @@ describe('a sweep', () => {
     });
 
     expect(await sweep(system)).toMatchObject(
-      validWith('"read", but the requests are stock', 'judge reads history[].failed', 'exchange.body.stock'),
+      unknownWith(
+        '"read", but the requests are stock',
+        'judge reads history[].failed',
+        'exchange.body.stock',
+      ),
     );
   });
 });

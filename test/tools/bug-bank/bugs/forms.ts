@@ -99,7 +99,7 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       'added-checks-never-called',
       'checks that a file adds to its finished system are dropped in silence',
       edit(
-        'runtime-node/systems/load-system.ts',
+        'runtime-node/simulator/sweep/tested-system.ts',
         'uncalled: checksAddedTo(system)',
         'uncalled: checksAddedTo(system).slice(1)',
       ),
@@ -110,9 +110,9 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/accept.ts', 'failureOf(item)) === undefined', 'failureOf(item)) === null'),
     ),
     bug(
-      'liveness-covers-nothing',
-      'a released entry `liveness` no longer covers an `eventually`',
-      edit('sim/system/accept.ts', '? [LIVENESS] : []', '? [] : []'),
+      'liveness-covers-all',
+      'an entry `liveness` hides every `eventually`',
+      edit('sim/system/accept.ts', 'namesOf(failure).find(', '[...namesOf(failure), LIVENESS].find('),
     ),
     bug(
       'checks-not-inspected',

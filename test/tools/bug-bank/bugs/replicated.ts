@@ -288,7 +288,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-delay-as-text',
       '`after` takes a text',
-      edit('core/replicated/context.ts', "typeof ms !== 'number'", 'false'),
+      edit('core/machine/context-arguments.ts', "typeof ms !== 'number'", 'false'),
     ),
     bug(
       'replicated-clock-in-pause',
