@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { writeProject, type Files } from '../simulator/programs/projects.js';
@@ -97,7 +97,8 @@ it('init again replaces only the requests, and --force all files', () => {
 });
 
 it('counts and warnings are the same with workers and merged shards', () => {
-  const { node } = project('');
+  const { cwd, node } = project('', { 'config/.env': 'A=1' });
+  appendFileSync(join(cwd, 'server.js'), "require('fs').readFileSync('config/.env');");
   const sweep = [MAIN, 'sim', ...SYSTEM, '--seeds', '4', '--json'];
   for (const part of ['1', '2']) node(...sweep, '--jobs', '1', '--shard', `${part}/2`, '--report', part);
 

@@ -183,7 +183,7 @@ describe('what a story tells', () => {
     expect(run).not.toContain('heardAt');
     expect(text).toContain('changes of heardAt, beets (describe.hide; no state of this run has beets)');
     expect(() => storyOf(systemOf(copier(0), { describe: { hide: 'beats' } }), quiet(hiding, []))).toThrow(
-      'must be a list',
+      'must be an array',
     );
   });
 

@@ -90,7 +90,7 @@ const LINKS: Use = [
   linkedRequests([{ method: 'PUT', path: '/notes/a1b2c3d4e5', headers: {}, body: Buffer.from(''), answer }]);`,
 ];
 const PRIVATE: Use = [
-  `${REQUESTS}/private-values.ts`,
+  'runtime-node/support/private/private-values.ts',
   `hider(new Map([['KEY', 'a1b2c3d4e5f6g7h8']]), () => false)('A1B2C3D4E5F6G7H8');`,
 ];
 const LINES: Use = [
