@@ -12,11 +12,11 @@ import { reasonOf } from '../support/reason.js';
 import { nameText, printable } from '../support/terminal.js';
 import { findStage } from './define.js';
 import { slugOf } from './definition-checks.js';
-import type { Exercise } from './exercise.js';
 import { exerciseFileOf, HANDED_OUT, loadExercise } from './folder.js';
 import { checkFrom, gradeWithin, PROCESS_LIMITS, type GradeOptions, type ProcessLimits } from './grade.js';
 import { marksCsv, type Mark } from './marks-table.js';
-import { gradeOf, rowsOf, storyOf, type Grade } from './result.js';
+import { NoGrade } from './no-grade.js';
+import { rowsOf, type Grade } from './result.js';
 import { submissionsIn, unpack, type Submission } from './submissions.js';
 import { writeOutput } from '../support/output-file.js';
 
@@ -28,7 +28,6 @@ export interface ClassOptions extends Omit<GradeOptions, 'explain'> {
   readonly onMark?: (mark: Mark) => void;
 }
 
-export const SUBMITTED = 'a solution is submitted';
 export const MARKS_FILE = 'marks.csv';
 
 /** A report has this many characters of what the solution printed. */
@@ -45,22 +44,19 @@ export async function gradeClass(
   checkFrom(from);
   const file = resolve(exerciseFileOf(options.exercise ?? HANDED_OUT.exercise));
   const whole = await loadExercise(file);
-  const exercise = {
-    name: whole.name,
-    stages: stage === undefined ? whole.stages : [findStage(whole, stage)],
-  };
+  const stages = stage === undefined ? whole.stages : [findStage(whole, stage)];
   const submissions = submissionsIn(folder, out);
   const reports = reportNames(submissions);
   const marks: Mark[] = [];
   // The table is always up to date, so an interrupted command keeps the marks so far.
-  const saveTable = (): void => writeOutput(join(out, MARKS_FILE), marksCsv(exercise.stages, marks.flat()));
+  const saveTable = (): void => writeOutput(join(out, MARKS_FILE), marksCsv(stages, marks.flat()));
   mkdirSync(out, { recursive: true });
   saveTable();
 
   const queue = submissions.entries();
   const work = async (): Promise<void> => {
     for (const [place, submission] of queue) {
-      const { text, ...result } = await gradeOne(submission, exercise, limits, {
+      const { text, ...result } = await gradeOne(submission, limits, {
         exercise: file,
         stage,
         from,
@@ -79,7 +75,6 @@ export async function gradeClass(
 
 async function gradeOne(
   submission: Submission,
-  exercise: Pick<Exercise, 'name' | 'stages'>,
   limits: ProcessLimits,
   options: GradeOptions & { readonly exercise: string; readonly from: number },
 ): Promise<Pick<Mark, 'grade' | 'error'> & { readonly text: string }> {
@@ -90,10 +85,12 @@ async function gradeOne(
   const heading = labelled('student', [nameText(submission.student)]);
   const textOf = (
     { story = 'All stages are passed.', ...grade }: Grade,
-    more: readonly string[] = [],
+    file: string,
+    more: readonly string[],
   ): string =>
     [
       ...heading,
+      ...labelled('file', [nameText(file)]),
       ...labelled('version', [`Wavetank ${grade.version}`]),
       '',
       rowsOf(grade),
@@ -103,16 +100,8 @@ async function gradeOne(
     ].join('\n');
   process.once('exit', remove);
   try {
-    const unpacked = unpack(submission, project, options.exercise);
-    if ('problem' in unpacked) {
-      const failure = { property: SUBMITTED, detail: unpacked.problem };
-      const grade = gradeOf(
-        exercise,
-        options.from,
-        exercise.stages.map(() => failure),
-      );
-      return { grade, text: textOf({ ...grade, story: storyOf(exercise.stages[0]?.name ?? '', failure) }) };
-    }
+    const unpacked = unpack(submission, project);
+    if ('problem' in unpacked) throw new NoGrade(unpacked.problem);
     let printed = '';
     const told = await gradeWithin(
       { ...limits, printed: MAX_PRINTED },
@@ -126,7 +115,7 @@ async function gradeOne(
       ...rest,
       ...(failure && { failure: { ...failure, detail: inProject(failure.detail) } }),
     }));
-    return { grade: { ...grade, stages }, text: inProject(textOf(told, more)) };
+    return { grade: { ...grade, stages }, text: inProject(textOf(told, unpacked.solution, more)) };
   } catch (cause) {
     options.signal?.throwIfAborted();
     const error = inProject(reasonOf(cause));

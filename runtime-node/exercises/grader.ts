@@ -2,7 +2,6 @@
 
 import { MAX_WARNINGS } from '../../sim/system/outcome.js';
 import { thrownInWords } from '../../sim/world/authored.js';
-import { importFile } from '../modules/load-module.js';
 import { ownFaultIn } from '../support/own-fault.js';
 import { reasonOf } from '../support/reason.js';
 import { findStage } from './define.js';
@@ -10,6 +9,7 @@ import type { Exercise, ExerciseStage } from './exercise.js';
 import { explainStage, writeStageFile } from './explain.js';
 import { loadExercise } from './folder.js';
 import { LOADS, RUNS, type GraderJob, type GraderWord } from './grader-words.js';
+import { codeOf, loadSolution, redirectImports } from './load-solution.js';
 import { NoGrade } from './no-grade.js';
 import { limitedSystem, runStage, type FailedStage } from './stage.js';
 
@@ -36,11 +36,13 @@ function warnOnce(text: string): void {
 async function gradeStages(exercise: Exercise, stages: readonly ExerciseStage[]): Promise<void> {
   let systems;
   try {
-    const solution = await importFile(job.solution);
+    const solution = await loadSolution(job.solution);
+    const code = codeOf(job);
     systems = stages
       .slice(job.done)
-      .map((stage) => ({ stage, system: limitedSystem(exercise, stage, solution) }));
+      .map((stage) => ({ stage, system: limitedSystem(exercise, stage, solution, code) }));
   } catch (error) {
+    if (error instanceof NoGrade || ownFaultIn(error) !== undefined) throw error;
     return say({ type: 'unloadable', failure: { property: LOADS, detail: reasonOf(error) } });
   }
   await say({ type: 'loaded' });
@@ -71,6 +73,7 @@ function offerStage(stage: string): void {
 }
 
 try {
+  redirectImports(job);
   const exercise = await loadExercise(job.exercise);
   const stages = job.stage === undefined ? exercise.stages : [findStage(exercise, job.stage)];
   await say({ type: 'exercise', name: exercise.name, stages });

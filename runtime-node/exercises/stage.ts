@@ -47,8 +47,14 @@ export interface FailedStage {
 
 type History = readonly Operation<unknown, unknown>[];
 
-export function limitedSystem(exercise: Exercise, stage: ExerciseStage, solution: object): AnySystem {
-  return withStepLimit(withModuleVariables(exercise.systemOf(stage.name, solution)), STEP_LIMIT_MS);
+/** @param ownCode as for `withModuleVariables`. */
+export function limitedSystem(
+  exercise: Exercise,
+  stage: ExerciseStage,
+  solution: object,
+  ownCode?: ReadonlySet<string>,
+): AnySystem {
+  return withStepLimit(withModuleVariables(exercise.systemOf(stage.name, solution), ownCode), STEP_LIMIT_MS);
 }
 
 /** Undefined if the solution earns the points. @throws NoGrade */

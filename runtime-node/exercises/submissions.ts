@@ -1,12 +1,13 @@
 /**
- * Finds the submissions in a teacher's folder, and copies one into a project of its own. Only code is copied, so a student's
- * `exercise.ts`, `package.json` and `node_modules` play no part in a grade.
+ * Finds the submissions in a teacher's folder, and copies one into a project of its own. Code and JSON keep their places, so
+ * imports work as in the student's project. A student's `node_modules` plays no part in a grade.
  *
  * Paths are bytes, because a name from an archive need not be UTF-8.
  */
 
 import { isUtf8 } from 'node:buffer';
 import {
+  existsSync,
   lstatSync,
   mkdirSync,
   readdirSync,
@@ -17,8 +18,7 @@ import {
   type Stats,
 } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { HANDED_OUT, packageRoot } from './folder.js';
+import { packageRoot } from './folder.js';
 
 /** An entry of the teacher's folder: a student's folder, or a single file. */
 export interface Submission {
@@ -38,12 +38,13 @@ interface Entry {
 export const SUBMISSION_LIMITS = { entries: 2_000, bytes: 10_000_000 } as const;
 
 const CODE = /\.m?[jt]s$/i;
+/** What a solution can import. */
+const COPIED = /\.(?:[cm]?[jt]s|[jt]sx|json)$/i;
 const SOLUTION = /^solution\.m?[jt]s$/i;
 /** Code that a student has, and that is no solution. */
 const NO_SOLUTION = /^exercise\.m?[jt]s$|\.(?:test|config|d)\.m?[jt]s$/i;
-const EXERCISE = /^exercise\.m?[jt]s$/i;
 /** What tools and archives leave behind. */
-const OF_TOOLS = /^\.|^(?:node_modules|vendor|__MACOSX)$/;
+const OF_TOOLS = /^\.|^(?:node_modules|vendor|__MACOSX|Thumbs\.db|desktop\.ini)$/;
 
 /**
  * The submissions in the order of their names.
@@ -65,7 +66,7 @@ export function submissionsIn(folder: string, except: string): readonly Submissi
 }
 
 /** @param project an empty folder. */
-export function unpack({ student, path }: Submission, project: string, exercise: string): Unpacked {
+export function unpack({ student, path }: Submission, project: string): Unpacked {
   let files: readonly Entry[] | undefined;
   try {
     const stats = statSync(path);
@@ -84,22 +85,23 @@ export function unpack({ student, path }: Submission, project: string, exercise:
   } catch (error) {
     return { problem: `It cannot be read: ${(error as NodeJS.ErrnoException).code ?? String(error)}.` };
   }
-  const chosen = chooseSolution(files.map(({ name }) => name));
+  const chosen = chooseSolution(files.map(({ name }) => name).filter((name) => CODE.test(name)));
   if ('problem' in chosen) return chosen;
-  const top = chosen.solution.slice(0, chosen.solution.lastIndexOf('/') + 1);
+  const solution = chosen.solution.replace(CODE, (ending) => ending.toLowerCase());
   const write = (name: string, content: string | Buffer): void => {
     mkdirSync(dirname(join(project, name)), { recursive: true });
     writeFileSync(join(project, name), content);
   };
-  for (const file of files.filter(({ name }) => name.startsWith(top))) {
-    const name = file.name.slice(top.length);
-    if (!EXERCISE.test(name)) write(name, readFileSync(file.path));
-  }
-  write(HANDED_OUT.exercise, `export * from ${JSON.stringify(pathToFileURL(exercise).href)};\n`);
-  write('package.json', '{ "type": "module" }\n');
+  for (const { name, path } of files) write(name === chosen.solution ? solution : name, readFileSync(path));
+  // Without these, the files above the temporary folder would count.
+  for (const [name, text] of Object.entries({
+    'package.json': '{ "type": "module" }\n',
+    'tsconfig.json': '{}\n',
+  }))
+    if (!existsSync(join(project, name))) write(name, text);
   mkdirSync(join(project, 'node_modules'));
   symlinkSync(packageRoot(), join(project, 'node_modules/wavetank'), 'junction');
-  return { solution: chosen.solution.slice(top.length) };
+  return { solution };
 }
 
 /** Takes the topmost `solution` file, and TypeScript before its compiled form. Without one, it takes the only file that can be one. */
@@ -122,14 +124,14 @@ function chooseSolution(paths: readonly string[]): Unpacked {
   };
 }
 
-/** The files of code below a folder, named by their paths in it. Links are not followed. Undefined if it has too many entries. */
+/** The code and JSON below a folder, named by their paths in it. Links are not followed. Undefined if it has too many entries. */
 function codeIn(root: Buffer): readonly Entry[] | undefined {
   const all = namesIn(root);
   const files: Entry[] = [];
   for (const { name, path } of all) {
     if (all.length > SUBMISSION_LIMITS.entries) return undefined;
     const stats = lstatSync(path);
-    if (stats.isFile() && CODE.test(name)) files.push({ name, path, stats });
+    if (stats.isFile() && COPIED.test(name)) files.push({ name, path, stats });
     if (stats.isDirectory())
       for (const inner of namesIn(path)) all.push({ ...inner, name: `${name}/${inner.name}` });
   }

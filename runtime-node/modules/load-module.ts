@@ -20,7 +20,8 @@ interface NewerModule {
 
 interface Hooks {
   readonly resolve: unknown;
-  readonly load: unknown;
+  readonly load?: unknown;
+  initialize?(data: unknown): void;
 }
 
 const registered = new Set<Hooks>();
@@ -61,13 +62,14 @@ function takeTypes(): void {
   register(typeHooks, './type-hooks.js');
 }
 
-/** Registers a module of hooks, once for each thread. */
-function register(hooks: Hooks, specifier: string): void {
+/** Registers a module of hooks, once for each thread. Its `initialize` gets `data`. */
+export function register(hooks: Hooks, specifier: string, data?: unknown): void {
   if (registered.has(hooks)) return;
   registered.add(hooks);
   const { registerHooks } = nodeModule as NewerModule;
-  if (registerHooks === undefined) nodeModule.register(specifier, import.meta.url);
-  else registerHooks({ resolve: hooks.resolve, load: hooks.load });
+  if (registerHooks === undefined) return nodeModule.register(specifier, import.meta.url, { data });
+  hooks.initialize?.(data);
+  registerHooks({ resolve: hooks.resolve, load: hooks.load });
 }
 
 function explain(error: unknown, path: string): string {

@@ -68,7 +68,7 @@ it('each submission gets its marks and its report', async () => {
     ['fakes', 2, 'it is right'],
     ['floods', 3, undefined],
     ['loops', 2, 'steps terminate'],
-    ['nothing', 0, 'a solution is submitted'],
+    ['nothing', undefined, undefined],
     ['syntax', 0, 'the solution loads'],
   ]);
   expect(read('marks.csv')).toContain(`\r\n"'=ADA",3,1,2,,"report-ada.txt"\r\n"ada",2,0,2,`);

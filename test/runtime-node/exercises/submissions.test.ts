@@ -28,9 +28,7 @@ function folderWith(...paths: string[]): string {
 
 /** The path of the chosen solution of the first student, or the problem. */
 function chosenIn(folder: string, project = folderWith()): string {
-  const [unpacked] = submissionsIn(folder, 'marks').map((each) =>
-    unpack(each, project, '/teacher/exercise.ts'),
-  );
+  const [unpacked] = submissionsIn(folder, 'marks').map((each) => unpack(each, project));
   return unpacked && 'solution' in unpacked
     ? readFileSync(join(project, unpacked.solution), 'utf8')
     : String(unpacked?.problem);
@@ -49,24 +47,21 @@ it.each([
     ['ada/a/solution.ts', 'ada/b/solution.ts'],
     'It needs one solution.ts, but has a/solution.ts, b/solution.ts.',
   ],
+  [['ada/Solution.TS', 'ada/data.json'], 'ada/Solution.TS'],
   [['ada.zip'], 'It is no folder, and no .ts, .js or .mjs file. Unpack an archive first.'],
 ])('%j gives %j', (paths, chosen) => {
   expect(chosenIn(folderWith(...paths))).toBe(chosen);
 });
 
-it("a project has the student's code and the teacher's exercise", () => {
-  const folder = folderWith('ada/solution.ts', 'ada/lib/raft.ts', 'ada/exercise.ts', 'ada/exercise.js');
+it("a project has the student's code and JSON in their places, and no link", () => {
+  const folder = folderWith('ada/src/solution.ts', 'ada/lib/raft.cjs', 'ada/settings.json', 'ada/notes.pdf');
   const project = folderWith();
-  symlinkSync(join(folder, 'ada/lib/raft.ts'), join(folder, 'ada/link.ts'));
+  symlinkSync(join(folder, 'ada/lib/raft.cjs'), join(folder, 'ada/link.ts'));
 
   chosenIn(folder, project);
 
-  expect(['lib/raft.ts', 'exercise.js', 'link.ts'].map((name) => existsSync(join(project, name)))).toEqual([
-    true,
-    false,
-    false,
-  ]);
-  expect(readFileSync(join(project, 'exercise.ts'), 'utf8')).toContain('/teacher/exercise.ts');
+  const names = ['src/solution.ts', 'lib/raft.cjs', 'settings.json', 'notes.pdf', 'link.ts'];
+  expect(names.filter((name) => existsSync(join(project, name)))).toEqual(names.slice(0, 3));
 });
 
 it('too much code, too many files and a broken link are problems of that submission', () => {
@@ -91,7 +86,7 @@ it('a name need not be UTF-8', () => {
 });
 
 it('hidden files and the marks are no submissions', () => {
-  const folder = folderWith('.DS_Store', 'marks/marks.csv', 'ada.ts');
+  const folder = folderWith('.DS_Store', 'Thumbs.db', 'marks/marks.csv', 'ada.ts');
 
   expect(submissionsIn(folder, join(folder, 'marks')).map(({ student }) => student)).toEqual(['ada.ts']);
 });

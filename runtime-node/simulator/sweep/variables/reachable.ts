@@ -18,6 +18,8 @@ import { entriesOf, saveObject } from './saved-object.js';
 export const MAX_VALUES = 10_000;
 const MAX_FUNCTIONS = 500;
 const ROOT = import.meta.url.replace(/runtime-node\/(?!.*runtime-node\/).*$/, '');
+/** The exercises and the gallery are a user's code, also where Wavetank is installed. */
+const EXAMPLES = new URL('../runtime-node/examples/', ROOT).href;
 const NAMES = /[\p{ID_Continue}$]+/gu;
 /** The targets of assignments, and some more. Only these variables are read again after a run, because the inspector is slow. */
 const ASSIGNMENTS =
@@ -31,16 +33,23 @@ interface Bindings {
   readonly values: Map<string, unknown>;
 }
 
-/** Call it before the first run. A system that is no user's machine is returned unchanged, as is any under a debugger. */
-export function withModuleVariables(system: AnySystem): AnySystem {
+/**
+ * Call it before the first run. A system that is no user's machine is returned unchanged, as is any under a debugger.
+ *
+ * @param ownCode the URLs of files that are the user's, although they may lie in a package.
+ */
+export function withModuleVariables(system: AnySystem, ownCode?: ReadonlySet<string>): AnySystem {
   const { machineCode } = formOf(system).sweeping;
   if (machineCode === undefined || inspector.url() !== undefined) return system;
-  const added = { variables: variablesOf(machineCode) };
+  const added = { variables: variablesOf(machineCode, ownCode) };
   return { ...system, ...added };
 }
 
-export function variablesOf(roots: readonly object[]): ModuleVariables {
-  const { objects, bindings } = withScopes((scopesOf) => search(roots, scopesOf));
+export function variablesOf(
+  roots: readonly object[],
+  ownCode: ReadonlySet<string> = new Set(),
+): ModuleVariables {
+  const { objects, bindings } = withScopes((scopesOf) => search(roots, ownCode, scopesOf));
   return {
     objects,
     reassigned: () =>
@@ -58,6 +67,7 @@ export function variablesOf(roots: readonly object[]): ModuleVariables {
 
 function search(
   roots: readonly object[],
+  ownCode: ReadonlySet<string>,
   scopesOf: ScopesOf,
 ): { readonly objects: readonly SavedObject[]; readonly bindings: readonly Bindings[] } {
   const objects: SavedObject[] = [];
@@ -71,7 +81,7 @@ function search(
   function followVariables(code: object): boolean {
     if ((functions += 1) > MAX_FUNCTIONS) return false;
     const { url, scopes } = scopesOf(code);
-    const owner = ownerOf(url);
+    const owner = ownerOf(url, ownCode);
     const text = Function.prototype.toString.call(code);
     const names = new Set(text.match(NAMES));
     const assigned = new Set(text.match(ASSIGNMENTS)?.join().match(NAMES));
@@ -93,7 +103,7 @@ function search(
     if (PLAIN.includes(prototype)) return true;
     if (types.isTypedArray(object)) return object.length <= MAX_VALUES;
     const maker: unknown = prototype.constructor;
-    if (typeof maker !== 'function' || ownerOf(scopesOf(maker).url) !== 'user') return false;
+    if (typeof maker !== 'function' || ownerOf(scopesOf(maker).url, ownCode) !== 'user') return false;
     queue.push([maker, maker.name]);
     // Private fields cannot be reset together with the others.
     return !String(maker).includes('.#');
@@ -114,8 +124,9 @@ function search(
   return { objects, bindings: [...bindings.values()] };
 }
 
-function ownerOf(place: string): 'user' | 'wavetank' | 'other' {
+function ownerOf(place: string, ownCode: ReadonlySet<string>): 'user' | 'wavetank' | 'other' {
   const url = isAbsolute(place) ? pathToFileURL(place).href : place;
+  if (ownCode.has(url) || url.startsWith(EXAMPLES)) return 'user';
   if (url.startsWith(ROOT) && /^(?:core|sim|runtime-node)\/(?!examples\/)/.test(url.slice(ROOT.length)))
     return 'wavetank';
   return url.startsWith('file:') && !isInPackage(url) ? 'user' : 'other';

@@ -36,6 +36,31 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/examples/exercises/given/scenarios.ts', ", finalRequests: 'reads'", ''),
     ),
   ],
+  'test/runtime-node/exercises/installed.long.test.ts': [
+    bug(
+      'own-exercise-loaded',
+      "a solution imports the student's copy of the exercise",
+      edit(
+        'runtime-node/exercises/import-hooks.ts',
+        'withoutEnding(url)) ??',
+        "withoutEnding(url) + '?') ??",
+      ),
+    ),
+    bug(
+      'missing-package-costs-points',
+      'a solution whose package is missing gets 0 points',
+      edit('runtime-node/exercises/load-solution.ts', '/MODULE_NOT_FOUND$|', '/'),
+    ),
+    bug(
+      'installed-exercise-is-a-library',
+      'the variables of a solution are not found if the exercise lies in a package',
+      edit(
+        'runtime-node/simulator/sweep/variables/reachable.ts',
+        'ownCode.has(url) ||',
+        "ownCode.has('') ||",
+      ),
+    ),
+  ],
   'test/runtime-node/exercises/marks-table.test.ts': [
     bug('name-is-formula', "a student's name can be a formula", edit(TABLE, '/^\\p{L}/u.test(text) && ', '')),
     bug(
@@ -46,9 +71,9 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/exercises/submissions.test.ts': [
     bug(
-      'own-exercise-copied',
-      "a student's exercise gets into the project",
-      edit(SUBMISSIONS, '!EXERCISE.test(name)', "!EXERCISE.test('')"),
+      'json-left-behind',
+      "a student's JSON file does not get into the project",
+      edit(SUBMISSIONS, '|json)$/i', ')$/i'),
     ),
     bug(
       'links-followed',
