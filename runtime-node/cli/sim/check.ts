@@ -14,9 +14,10 @@ import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../support/colours.js';
 import { refuseArguments } from '../shared/refuse.js';
+import { acceptOption, type AcceptFlag } from './accept-option.js';
 import { writeOutput } from '../../support/output-file.js';
 
-interface CheckFlags {
+interface CheckFlags extends AcceptFlag {
   readonly model: JudgedModel;
   readonly format: HistoryFormat | 'auto';
   readonly level?: IsolationLevel;
@@ -69,6 +70,7 @@ export function checkCommand(): Command {
       'give up after N steps of the search, for each key',
       wholeNumber('--max-steps', 1),
     )
+    .addOption(acceptOption('pass in spite of this gap in the history, as the report names it'))
     .option('--json', 'print one JSON object')
     .option('--svg <file>', 'draw the violation into this file')
     .addHelpText(
@@ -85,7 +87,8 @@ The first three are checked for linearizability, transactions for the isolation 
 
 Formats: Jepsen's history.edn (edn), the lines that Jepsen prints (log), JSON or JSON Lines (json).
 
-Exit codes: 0 valid, 1 invalid, 2 bad arguments or an unreadable file, 3 unknown: the steps ran out.
+Exit codes: 0 valid, 1 invalid, 2 bad arguments or an unreadable file, 3 unknown: input was dropped, the history
+tests nothing, or the steps ran out.
 
 Examples:
   wavetank check history.edn --model cas-register
@@ -103,7 +106,7 @@ Examples:
 }
 
 function judge(file: string, flags: CheckFlags, command: Command): Judgement {
-  const { model, format, level, initial, failedCas, maxSteps } = flags;
+  const { model, format, level, initial, failedCas, maxSteps, accept } = flags;
   refuseMisfits(flags, command);
   const text = readText(file, command);
   try {
@@ -114,6 +117,7 @@ function judge(file: string, flags: CheckFlags, command: Command): Judgement {
       ...(initial === undefined ? {} : { initial }),
       ...(failedCas === undefined ? {} : { failedCas }),
       ...(maxSteps === undefined ? {} : { maxSteps }),
+      ...(accept === undefined ? {} : { accept }),
     });
   } catch (error) {
     if (!(error instanceof UnreadableHistory)) throw error;

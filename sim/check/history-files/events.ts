@@ -6,19 +6,22 @@
  * would only add ties. A process that ends an operation with `:info` never learns the outcome, so Jepsen gives its thread a new
  * number. A history in which the process continues under the old number is accepted, with a note.
  */
-import { fieldOf, integerOf, itemsOf, showForm, untagged, wordOf, type Form } from './form.js';
+import { finding, type Finding } from '../../system/findings/finding.js';
+import { textsOf } from '../note.js';
+import { droppedAt } from './dropped.js';
+import { fieldOf, integerOf, itemsOf, nameOf, showForm, untagged, wordOf, type Form } from './form.js';
 import type { Outcome, RecordedOperation, Recording } from './recording.js';
 import { placeOf, refuseAt } from './unreadable.js';
+
+/** The process of Jepsen's fault injector. */
+export const NEMESIS = 'nemesis';
 
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
 export interface HistoryEvent {
   readonly at: number;
-  /**
-   * The number of the client process. Undefined for Jepsen's fault injector (the nemesis) and any other process that is not a
-   * client. Empty if the event names no process.
-   */
-  readonly process: string | undefined;
+  /** The number or the name of the process. Empty if the event has none. */
+  readonly process: string;
   readonly type: EventType;
   /** The name of the operation. Empty if the event has none. */
   readonly name: string;
@@ -49,19 +52,13 @@ export function eventOf(text: string, form: Form): HistoryEvent {
   const error = fieldOf(form, 'error');
   return {
     at: form.at,
-    process: process === undefined || process.type === 'nil' ? '' : clientOf(process),
+    process: process === undefined || process.type === 'nil' ? '' : (nameOf(process) ?? showForm(process)),
     type: known,
     name: name === undefined || name.type === 'nil' ? '' : (wordOf(name) ?? showForm(name)),
     key: fieldOf(form, 'key'),
     value: fieldOf(form, 'value'),
     error: error === undefined || untagged(error).type === 'nil' ? undefined : error,
   };
-}
-
-/** The process of a client is a number. A string of digits counts too, because some tools convert numbers to strings. */
-function clientOf(process: Form): string | undefined {
-  if (process.type === 'number') return process.text;
-  return process.type === 'text' && /^\d+$/.test(process.value) ? process.value : undefined;
 }
 
 /** Jepsen numbers its events. If all events have an index, that decides their order, even if the lines were reordered. */
@@ -78,19 +75,67 @@ export function inOrderOfIndex(entries: readonly Form[]): readonly Form[] {
     .map(({ entry }) => entry);
 }
 
-/** Pairs invocations with completions. `otherLines` counts the lines that the reader has already skipped. @throws UnreadableHistory */
-export function pairEvents(text: string, events: readonly HistoryEvent[], otherLines: number): Recording {
-  if (isWithoutInvocations(events)) return withoutTimes(text, events, otherLines);
+/** What a reader has skipped, because it is no event. */
+export interface Skipped {
+  readonly otherLines: number;
+  readonly findings: readonly Finding[];
+}
+
+/** Pairs invocations with completions. @throws UnreadableHistory */
+export function pairEvents(text: string, all: readonly HistoryEvent[], skipped: Skipped): Recording {
+  const { ofClients, ofOthers, names } = sortEvents(all);
+  const paired = isWithoutInvocations(ofClients) ? withoutTimes(ofClients) : withTimes(text, ofClients);
+  const { orphans = [], ...rest } = paired;
+  const findings = [
+    ...skipped.findings,
+    ...droppedAt(
+      text,
+      ofOthers.flatMap(({ at, name }) => (names.has(name) ? [at] : [])),
+      `It is an operation like those of the clients, but the process "${NEMESIS}" only injects faults. Give that client another name.`,
+    ),
+    ...droppedAt(
+      text,
+      orphans,
+      'It completes an operation that the file does not begin. Add the invocation.',
+    ),
+    ...paired.findings,
+  ];
+  const ignored = skipped.otherLines + ofOthers.length + paired.ignored;
+  return { ...rest, text, ignored, findings, notes: textsOf(findings) };
+}
+
+/**
+ * Every process is a client, whatever its name, except for the nemesis. But an `:info` whose name is that of no operation is only a
+ * report.
+ */
+function sortEvents(all: readonly HistoryEvent[]): {
+  readonly ofClients: readonly HistoryEvent[];
+  readonly ofOthers: readonly HistoryEvent[];
+  readonly names: ReadonlySet<string>;
+} {
+  const acting = all.filter(({ process, type }) => process !== NEMESIS && type !== 'info');
+  const names = new Set(acting.map(({ name }) => name));
+  const clients = new Set(acting.map(({ process }) => process));
+  const isOfClient = ({ process, name }: HistoryEvent): boolean =>
+    clients.has(process) || (process !== NEMESIS && names.has(name));
+  return { ofClients: all.filter(isOfClient), ofOthers: all.filter((event) => !isOfClient(event)), names };
+}
+
+interface Paired extends Pick<Recording, 'operations' | 'ignored' | 'lacksTimes'> {
+  readonly findings: readonly Finding[];
+  /** The offsets of the operations that may have taken effect, but have no invocation. */
+  readonly orphans?: readonly number[];
+}
+
+function withTimes(text: string, events: readonly HistoryEvent[]): Paired {
   const operations: RecordedOperation[] = [];
   const open = new Map<string, Open>();
   const crashed = new Set<string>();
   const restless = new Set<string>();
-  let ignored = otherLines;
+  const unpaired: HistoryEvent[] = [];
   events.forEach((event, time) => {
     const { process } = event;
-    if (process === undefined) {
-      ignored++;
-    } else if (event.type === 'invoke') {
+    if (event.type === 'invoke') {
       if (process === '' && open.has(process)) refuseNameless(text, event, (open.get(process) as Open).event);
       if (open.has(process) || crashed.has(process)) restless.add(process);
       open.set(process, { event, time, index: operations.length });
@@ -98,9 +143,8 @@ export function pairEvents(text: string, events: readonly HistoryEvent[], otherL
     } else {
       const begun = open.get(process);
       if (begun === undefined) {
-        // A crashed process may report `:info` a second time, which adds no information.
         if (event.type !== 'info') refuseOrphan(text, event, process);
-        ignored++;
+        unpaired.push(event);
         return;
       }
       refuseMismatch(text, begun.event, event);
@@ -111,7 +155,12 @@ export function pairEvents(text: string, events: readonly HistoryEvent[], otherL
       if (event.type === 'info') crashed.add(process);
     }
   });
-  return { text, operations, ignored, notes: notesOn(restless) };
+  // A crashed process may report `:info` a second time, which adds no information.
+  const names = new Set(operations.map(({ name }) => name));
+  const orphans = unpaired.flatMap(({ at, process, name }) =>
+    names.has(name) && !crashed.has(process) ? [at] : [],
+  );
+  return { operations, ignored: unpaired.length, orphans, findings: findingsOn(restless) };
 }
 
 /**
@@ -119,10 +168,9 @@ export function pairEvents(text: string, events: readonly HistoryEvent[], otherL
  * reads and writes, but no times.
  */
 function isWithoutInvocations(events: readonly HistoryEvent[]): boolean {
-  const own = events.filter(({ process }) => process !== undefined);
   return (
-    own.length > 0 &&
-    own.every(({ type, value }) => {
+    events.length > 0 &&
+    events.every(({ type, value }) => {
       const parts = value === undefined ? undefined : itemsOf(value);
       return type !== 'invoke' && parts !== undefined && parts.every((part) => itemsOf(part) !== undefined);
     })
@@ -130,16 +178,12 @@ function isWithoutInvocations(events: readonly HistoryEvent[]): boolean {
 }
 
 /** Treats all transactions as concurrent, each in a session of its own. */
-function withoutTimes(text: string, events: readonly HistoryEvent[], otherLines: number): Recording {
-  const own = events.filter(({ process }) => process !== undefined);
-  const operations = own.map((event, place) => ({
+function withoutTimes(events: readonly HistoryEvent[]): Paired {
+  const operations = events.map((event, place) => ({
     ...recorded(event, 0, outcomeOf(event, events.length)),
     client: `of event ${place + 1}`,
   }));
-  const notes = [
-    'The history has no invocations, so neither the order of time nor that of sessions was checked.',
-  ];
-  return { text, operations, ignored: otherLines + events.length - own.length, notes };
+  return { operations, ignored: 0, lacksTimes: true, findings: [] };
 }
 
 interface Open {
@@ -150,7 +194,7 @@ interface Open {
 
 function recorded(invocation: HistoryEvent, time: number, outcome: Outcome): RecordedOperation {
   const { at, name, key, value = nilAt(at), process } = invocation;
-  const client = process === '' ? 'the only process' : `process ${process ?? ''}`;
+  const client = process === '' ? 'the only process' : `process ${process}`;
   return { at, client, name, key, input: value, invokedAt: time, outcome };
 }
 
@@ -185,7 +229,7 @@ function refuseMismatch(text: string, begun: HistoryEvent, event: HistoryEvent):
   const { line } = placeOf(text, begun.at);
   if (begun.name !== event.name && begun.name !== '' && event.name !== '') {
     refuseAt(text, event.at, {
-      saw: `:${event.type} :${event.name} of process ${event.process ?? ''}`,
+      saw: `:${event.type} :${event.name} of process ${event.process}`,
       expected: `the completion of its :${begun.name} from line ${line}`,
       advice: 'A process does one thing at a time; are the lines of two runs mixed?',
     });
@@ -199,11 +243,14 @@ function refuseMismatch(text: string, begun: HistoryEvent, event: HistoryEvent):
   });
 }
 
-function notesOn(restless: ReadonlySet<string>): readonly string[] {
+function findingsOn(restless: ReadonlySet<string>): readonly Finding[] {
   if (restless.size === 0) return [];
   const shown = [...restless].slice(0, 5).join(', ') + (restless.size > 5 ? ', …' : '');
   return [
-    `Processes went on after an operation without an answer (${shown}). ` +
-      'The unanswered operations may take effect at any later time, also beside the later ones of the same process.',
+    finding(
+      'a client goes on without an answer',
+      `Processes went on after an operation without an answer (${shown}). ` +
+        'The unanswered operations may take effect at any later time, also beside the later ones of the same process.',
+    ),
   ];
 }

@@ -2,8 +2,10 @@
  * Checks a history file: parses the text, converts the operations for the model, runs the checker, and returns the result in one
  * form for all checkers.
  */
-import type { Anomaly, IsolationLevel } from '../isolation/anomaly.js';
-import { checkIsolation } from '../isolation/check.js';
+import { finding, kindOf, sortFindings, type Finding } from '../../system/findings/finding.js';
+import { verdictOfKinds } from '../../system/findings/kinds.js';
+import { isAtLeast, type Anomaly, type IsolationLevel } from '../isolation/anomaly.js';
+import { checkWithNotes } from '../isolation/check.js';
 import type { HistoryModel } from '../isolation/history.js';
 import { explainAnomalies } from '../isolation/report.js';
 import {
@@ -12,11 +14,13 @@ import {
   type CheckResult,
   type Verdict,
 } from '../linearizability/check.js';
+import { notesOfHistory, type Operation } from '../linearizability/history.js';
 import type { Model } from '../linearizability/model.js';
 import { casRegisterModel, registerModel, registerWords } from '../linearizability/register-model.js';
 import { explainCounterexample } from '../linearizability/report.js';
 import { drawCounterexample } from '../linearizability/svg.js';
 import { textModelFor } from '../linearizability/text-model.js';
+import { gapsInOperations } from './evidence.js';
 import { guessFormat, readHistory, type HistoryFormat } from './read.js';
 import type { Recording } from './recording.js';
 import {
@@ -47,6 +51,8 @@ export interface JudgeOptions {
   readonly level?: IsolationLevel;
   /** The budget that is passed to the checker as `maxSteps`. */
   readonly maxSteps?: number;
+  /** Gaps in the history that shall not make it `unknown`, each with its reason. The names are those of `Judgement.untested`. */
+  readonly accept?: Readonly<Record<string, string>>;
 }
 
 /** The verdict of `judgeHistory`, with counts of what it read. */
@@ -67,6 +73,8 @@ export interface Judgement {
   /** The verdict as text of several lines, including the notes. */
   readonly explanation: string;
   readonly notes: readonly string[];
+  /** The names of the gaps that keep the history from being `valid`. `notes` has their causes. */
+  readonly untested: readonly string[];
   /** An SVG picture of the violation. Undefined if there is none, or if it cannot be drawn. */
   readonly picture: string | undefined;
 }
@@ -124,21 +132,32 @@ export function judgeHistory(text: string, options: JudgeOptions): Judgement {
   }
 }
 
-function judged<S extends NonNullable<unknown>, I, O>(
+function judged<S extends NonNullable<unknown>, I extends { readonly type: string }, O>(
   recording: Recording,
   format: HistoryFormat,
-  { model, maxSteps }: JudgeOptions,
+  { model, maxSteps, initial, accept }: JudgeOptions,
   specification: Model<S, I, O>,
-  { operations, notes: ownNotes }: Converted<I, O>,
+  { operations, findings = [] }: Converted<I, O>,
 ): Judgement {
   const limits: CheckOptions = maxSteps === undefined ? {} : { maxSteps };
   const checked = checkLinearizable(specification, operations, limits);
-  const result: CheckResult<I, O> = { ...checked, notes: [...ownNotes, ...checked.notes] };
-  const answered = operations.filter((operation) => operation.answeredAt !== undefined).length;
+  const types = operations.flatMap(({ input, answeredAt }) => (answeredAt === undefined ? [] : [input.type]));
+  const answered = types.length;
+  const conclusion = conclude(checked.verdict, accept, [
+    ...findings,
+    ...gapsInOperations(recording, types),
+    // `gapsInOperations` has more to say about a history without answers.
+    ...notesOfHistory(operations).filter(({ rule }) => rule !== 'nothing succeeded'),
+    ...(checked.verdict === 'unknown'
+      ? [finding('the search gave up', 'Some keys are not decided. Raise --max-steps.')]
+      : []),
+    ...(checked.verdict === 'invalid' && initial === undefined ? adviceOnInitial(operations) : []),
+  ]);
+  const result: CheckResult<I, O> = { ...checked, notes: conclusion.notes };
   return {
     model,
     format,
-    verdict: result.verdict,
+    ...conclusion,
     operations: operations.length,
     answered,
     unanswered: operations.length - answered,
@@ -151,8 +170,10 @@ function judged<S extends NonNullable<unknown>, I, O>(
       steps,
     })),
     anomalies: [],
-    explanation: explainCounterexample(result),
-    notes: result.notes,
+    explanation:
+      checked.verdict === 'valid' && conclusion.verdict === 'unknown'
+        ? explainGaps(conclusion)
+        : explainCounterexample(result),
     picture: drawCounterexample(result),
   };
 }
@@ -160,21 +181,26 @@ function judged<S extends NonNullable<unknown>, I, O>(
 function judgedTransactions(
   recording: Recording,
   format: HistoryFormat,
-  { level = 'strict-serializable', maxSteps }: JudgeOptions,
+  { level = 'strict-serializable', maxSteps, accept }: JudgeOptions,
   model: HistoryModel,
 ): Judgement {
   const transactions = toTransactions(recording, model);
-  const checked = checkIsolation(transactions, {
+  const checked = checkWithNotes(transactions, {
     model,
     level,
     ...(maxSteps === undefined ? {} : { maxSteps }),
   });
-  const result = { ...checked, notes: [...recording.notes, ...checked.notes] };
+  const conclusion = conclude(checked.verdict, accept, [
+    ...(recording.findings ?? []),
+    ...(recording.lacksTimes === true ? [findingWithoutTimes(level)] : []),
+    ...checked.notes,
+  ]);
+  const result = { ...checked, ...conclusion };
   const unanswered = transactions.filter(({ outcome }) => outcome === 'unknown').length;
   return {
     model,
     format,
-    verdict: result.verdict,
+    ...conclusion,
     operations: transactions.length,
     answered: transactions.length - unanswered,
     unanswered,
@@ -182,7 +208,60 @@ function judgedTransactions(
     keys: [],
     anomalies: result.anomalies,
     explanation: explainAnomalies(result),
-    notes: result.notes,
     picture: undefined,
   };
+}
+
+type Conclusion = Pick<Judgement, 'verdict' | 'notes' | 'untested'>;
+
+/** @param checked the checker's own verdict. If that is `unknown`, a finding gives the cause. */
+function conclude(
+  checked: Verdict,
+  accept: JudgeOptions['accept'],
+  findings: readonly Finding[],
+): Conclusion {
+  const { untested } = sortFindings(findings, accept);
+  const verdict = verdictOfKinds([
+    ...(checked === 'invalid' ? (['broken'] as const) : []),
+    ...untested.map(kindOf),
+  ]);
+  const textOf = (each: Finding): string =>
+    verdict === 'unknown' && untested.includes(each)
+      ? `${each.text}\n  if intended: --accept "${each.rule}"`
+      : each.text;
+  return { verdict, notes: findings.map(textOf), untested: [...new Set(untested.map(({ rule }) => rule))] };
+}
+
+function explainGaps({ notes }: Conclusion): string {
+  const headline = 'Unknown: the operations that were judged have a legal order, but this is not a pass.';
+  return [headline, ...notes.map((note) => `Note: ${note}`)].join('\n');
+}
+
+function findingWithoutTimes(level: IsolationLevel): Finding {
+  const text =
+    'The history has no invocations, so neither the order of time nor that of sessions was checked.';
+  return isAtLeast(level, 'strong-session-serializable')
+    ? finding(
+        'the order of time is not known',
+        `${text} Record the invocations, or say --level serializable.`,
+      )
+    : finding('the level needs no order of time', text);
+}
+
+/** The registers of Jepsen's older tests begin with 0. */
+function adviceOnInitial(operations: readonly Operation<object, unknown>[]): readonly Finding[] {
+  const fieldOf = (part: unknown, name: string): unknown => Reflect.get(Object(part) as object, name);
+  const { output, answeredAt = 0 } = operations.find((each) => fieldOf(each.output, 'type') === 'read') ?? {};
+  const first = fieldOf(output, 'value');
+  const isWritten = operations.some(
+    ({ input, invokedAt }) =>
+      invokedAt <= answeredAt && (fieldOf(input, 'value') ?? fieldOf(input, 'to')) === first,
+  );
+  if (typeof first !== 'string' || isWritten) return [];
+  return [
+    finding(
+      'the initial value may differ',
+      `The first read returns ${first} before anybody writes it. If the register began with that value, add --initial ${first}.`,
+    ),
+  ];
 }

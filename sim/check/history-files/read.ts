@@ -16,7 +16,9 @@ export type HistoryFormat = 'edn' | 'json' | 'log';
  *
  * @throws UnreadableHistory, and nothing else for any text.
  */
-export function readHistory(text: string, format: HistoryFormat): Recording {
+export function readHistory(written: string, format: HistoryFormat): Recording {
+  // A line, and with it a comment, may end with a carriage return alone.
+  const text = written.replace(/\r(?!\n)/g, '\n');
   switch (format) {
     case 'log':
       return readLogLines(text);
@@ -75,7 +77,7 @@ function recordingOf(text: string, forms: readonly Form[]): Recording {
     return pairEvents(
       text,
       inOrderOfIndex(entries).map((entry) => eventOf(text, entry)),
-      0,
+      { otherLines: 0, findings: [] },
     );
   }
   return { text, operations: entries.map((entry) => operationOf(text, entry)), ignored: 0, notes: [] };

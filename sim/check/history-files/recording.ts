@@ -1,4 +1,5 @@
 /** The common representation of all history files: operations with their inputs, times and outcomes, before a model interprets them. */
+import type { Finding } from '../../system/findings/finding.js';
 import type { Form } from './form.js';
 
 /** One operation of a history file. */
@@ -40,4 +41,8 @@ export interface Recording {
   readonly ignored: number;
   /** Notes on irregularities in the file that the reader accepted. */
   readonly notes: readonly string[];
+  /** The same with their rules. @internal */
+  readonly findings?: readonly Finding[];
+  /** The history has only completions, so all operations count as concurrent. @internal */
+  readonly lacksTimes?: true;
 }

@@ -6,6 +6,7 @@
  *   `failedCas: 'compared'`, a failure without an error has that meaning.
  * - A completed write must carry the value of its invocation, or none.
  */
+import { finding, type Finding } from '../../system/findings/finding.js';
 import type { Operation } from '../linearizability/history.js';
 import type { Model } from '../linearizability/model.js';
 import type {
@@ -16,6 +17,7 @@ import type {
   RegisterState,
 } from '../linearizability/register-model.js';
 import type { TextInput, TextOutput } from '../linearizability/text-model.js';
+import { textsOf } from '../note.js';
 import { readEdn } from './edn.js';
 import { showForm, type Form } from './form.js';
 import { keyText, pairOf, withKeys, type KeyedOperation } from './keys.js';
@@ -25,6 +27,8 @@ import { placeOf, refuseAt } from './unreadable.js';
 export interface Converted<I, O> {
   readonly operations: readonly Operation<I, O>[];
   readonly notes: readonly string[];
+  /** The same with their rules. @internal */
+  readonly findings?: readonly Finding[];
 }
 
 /** The input and output of one operation for the model, or `undefined` if the operation is left out. */
@@ -126,7 +130,12 @@ function convert<I, O>(
       output: meaning.output,
     });
   }
-  return { operations, notes: [...recording.notes, ...notesOn(leftOut, failedCompares)] };
+  const own = findingsOn(leftOut, failedCompares);
+  return {
+    operations,
+    notes: [...recording.notes, ...textsOf(own)],
+    findings: [...(recording.findings ?? []), ...own],
+  };
 }
 
 const WRITES = ['write', 'put', 'append', 'cas', 'compare-and-set'];
@@ -148,12 +157,22 @@ function refuseOtherValue(text: string, { at, name, input, outcome, isOwnForm }:
   });
 }
 
-function notesOn(leftOut: number, failedCompares: number): readonly string[] {
+function findingsOn(leftOut: number, failedCompares: number): readonly Finding[] {
   return [
-    ...(leftOut > 0 ? [`${leftOut} failed operations were left out: a failure means "not executed".`] : []),
+    ...(leftOut > 0
+      ? [
+          finding(
+            'failures are left out',
+            `${leftOut} failed operations were left out: a failure means "not executed".`,
+          ),
+        ]
+      : []),
     ...(failedCompares > 0
       ? [
-          `${failedCompares} failed compare-and-sets without an error were taken as the answer "it held another value".`,
+          finding(
+            'failures count as answers',
+            `${failedCompares} failed compare-and-sets without an error were taken as the answer "it held another value".`,
+          ),
         ]
       : []),
   ];

@@ -6,6 +6,7 @@
  * `invalid` is always right for histories with unique values. `valid` means that nothing contradicts the level. That is nearly a
  * proof for lists that were read often. It is weaker for registers, where the order of most writes is not known.
  */
+import { textsOf, type Note } from '../note.js';
 import { isLevel, type Anomaly, type IsolationLevel } from './anomaly.js';
 import { searchCycles } from './cycle-search.js';
 import { addDependencies, findLostUpdates } from './dependencies.js';
@@ -98,6 +99,15 @@ export function checkIsolation(
   history: readonly Transaction[],
   { model, level, maxSteps = defaultMaxSteps }: IsolationOptions,
 ): IsolationResult {
+  const result = checkWithNotes(history, { model, level, maxSteps });
+  return { ...result, notes: textsOf(result.notes) };
+}
+
+/** As `checkIsolation`, with the rule of each note. */
+export function checkWithNotes(
+  history: readonly Transaction[],
+  { model, level, maxSteps = defaultMaxSteps }: IsolationOptions,
+): Omit<IsolationResult, 'notes'> & { readonly notes: readonly Note[] } {
   if (!isLevel(level)) throw new Error(`There is no isolation level "${String(level)}".`);
   if (!(maxSteps >= 1)) throw new Error(`maxSteps is ${maxSteps}; a search needs a budget of at least 1.`);
   const facts = gatherFacts(history, model, level);
@@ -115,18 +125,21 @@ export function checkIsolation(
   const anomalies = withoutEchoes(inOrder(findings));
   const isInvalid = anomalies.some(({ allowed }) => !allowed);
   const emptiness = whyNothing(statistics);
+  const under = (rule: Note['rule'], texts: readonly string[]): readonly Note[] =>
+    texts.map((text) => ({ rule, text }));
+  const tooLarge = `The graph has ${edges.nodes + edges.count} nodes and edges, more than maxSteps = ${maxSteps} allows to look at.`;
+  const tooLong = 'The budget ended before the shortest examples were found; raise maxSteps for better ones.';
   const notes = [
-    ...(isInvalid || emptiness === undefined ? [] : [emptiness]),
-    ...(gaveUp
-      ? [
-          `The graph has ${edges.nodes + edges.count} nodes and edges, more than maxSteps = ${maxSteps} allows to look at.`,
-        ]
-      : []),
-    ...(cutShort && !gaveUp
-      ? ['The budget ended before the shortest examples were found; raise maxSteps for better ones.']
-      : []),
-    ...notesOfFindings(findings),
-    ...noteOverlap(facts, sessions),
+    ...under(
+      statistics.committed === 0 ? 'nothing succeeded' : 'nothing was read',
+      isInvalid || emptiness === undefined ? [] : [emptiness],
+    ),
+    ...under('the search gave up', gaveUp ? [tooLarge] : []),
+    ...under('examples are left out', [
+      ...(cutShort && !gaveUp ? [tooLong] : []),
+      ...notesOfFindings(findings),
+    ]),
+    ...under('a client overlaps itself', noteOverlap(facts, sessions)),
   ];
   const isOpen = gaveUp || emptiness !== undefined;
   return {

@@ -8,6 +8,8 @@
  * After Herlihy and Wing, "Linearizability: a correctness condition for concurrent objects" (1990), section 2.
  */
 
+import { textsOf, type Note } from '../note.js';
+
 /** One operation of one client on one key. `I` is what was asked, `O` what was answered; `O` must not contain `undefined`. */
 export interface Operation<I, O> {
   /** Unique in the whole history; it names the operation in reports. */
@@ -72,17 +74,23 @@ function timeProblems<I, O>({ invokedAt, answeredAt, output }: Operation<I, O>):
 
 /** Caveats on a history that is well-formed, for the reader of the verdict. */
 export function findHistoryNotes<I, O>(operations: readonly Operation<I, O>[]): readonly string[] {
-  const notes: string[] = [];
+  return textsOf(notesOfHistory(operations));
+}
+
+export function notesOfHistory<I, O>(operations: readonly Operation<I, O>[]): readonly Note[] {
+  const notes: Note[] = [];
   if (operations.every((operation) => operation.answeredAt === undefined)) {
-    notes.push('No operation was answered, so every verdict but "valid" was impossible: nothing was tested.');
+    const text =
+      'No operation was answered, so every verdict but "valid" was impossible: nothing was tested.';
+    notes.push({ rule: 'nothing succeeded', text });
   }
   const overlap = findOverlap(operations);
   if (overlap !== undefined) {
     const [earlier, later] = overlap;
-    notes.push(
+    const text =
       `Client ${later.client} had operations ${earlier.id} and ${later.id} under way at once. ` +
-        'That is allowed; they are treated as concurrent, without the order of the client.',
-    );
+      'That is allowed; they are treated as concurrent, without the order of the client.';
+    notes.push({ rule: 'a client overlaps itself', text });
   }
   return notes;
 }

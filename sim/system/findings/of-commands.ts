@@ -3,5 +3,18 @@
 import type { Rules } from './kinds.js';
 
 export const OF_COMMANDS = {
+  'input is dropped': 'untested',
+  'nothing succeeded': 'untested',
+  'nothing was read': 'untested',
+  'no write has a value': 'untested',
+  'the order of time is not known': 'untested',
+  'the search gave up': 'untested',
+  'the level needs no order of time': 'advice',
+  'examples are left out': 'advice',
+  'a client overlaps itself': 'advice',
+  'a client goes on without an answer': 'advice',
+  'failures are left out': 'advice',
+  'failures count as answers': 'advice',
+  'the initial value may differ': 'advice',
   'a run of a stage is undecided': 'untested',
 } as const satisfies Rules;

@@ -92,7 +92,7 @@ describe('wavetank check', () => {
       operations: 2,
       keys: [{ key: 'register', verdict: 'invalid', answered: 2, unanswered: 0 }],
       anomalies: [],
-      notes: [],
+      untested: [],
     });
   });
 

@@ -139,7 +139,7 @@ describe('what a completion tells of a transaction', () => {
 {:process 1, :type :ok, :value [[:append :x 2] [:append :y 1]]}
 {:process 2, :type :ok, :value [[:r :x [1 2]]]}`;
 
-    expect(outcomeOf('list-append', text('nil'))).toBe('valid');
+    expect(outcomeOf('list-append', text('nil'))).toBe('unknown');
     expect(outcomeOf('list-append', text('[1]'))).toBe('invalid');
   });
 

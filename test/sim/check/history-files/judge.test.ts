@@ -53,7 +53,8 @@ describe('the lines that Jepsen prints', () => {
   });
 
   it('a failed compare-and-set found another value only where that is what failures say', () => {
-    const written = '0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :cas [1 2]\n';
+    const written =
+      '0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1\n0 :invoke :cas [1 2]\n';
     const compared = (text: string): string =>
       judgeHistory(text, { model: 'cas-register', format: 'log', failedCas: 'compared' }).verdict;
 
@@ -246,7 +247,7 @@ describe('a history in JSON', () => {
   it('may hold the events of Jepsen too', () => {
     const judged = judge(
       'register',
-      '{"process":0,"type":"invoke","f":"write","value":1}\n{"process":0,"type":"ok","f":"write","value":1}',
+      '{"process":0,"type":"invoke","f":"read"}\n{"process":0,"type":"ok","f":"read","value":null}',
     );
 
     expect(judged).toMatchObject({ format: 'json', verdict: 'valid', answered: 1 });

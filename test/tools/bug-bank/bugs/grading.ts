@@ -1,4 +1,4 @@
-/** Mistakes in the grading of exercises. Each is listed under the test that finds it. */
+/** Mistakes in the commands that judge without a sweep: `grade`, `check` and `explore`. Each is listed under the test that finds it. */
 
 import { bugsOf, edit, type Bug } from './bug.js';
 
@@ -58,6 +58,40 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
         'runtime-node/simulator/sweep/variables/reachable.ts',
         'ownCode.has(url) ||',
         "ownCode.has('') ||",
+      ),
+    ),
+  ],
+  'test/sim/check/history-files/gaps.test.ts': [
+    bug(
+      'named-clients-dropped',
+      'a process with a name is no client',
+      edit(
+        'sim/check/history-files/events.ts',
+        "process !== NEMESIS && type !== 'info'",
+        "Number(process) >= 0 && type !== 'info'",
+      ),
+    ),
+    bug(
+      'dropped-input-passes',
+      'a history passes although a part of it was not read',
+      edit('sim/check/history-files/dropped.ts', 'first === undefined', 'first === undefined || first >= 0'),
+    ),
+    bug(
+      'empty-history-passes',
+      'a history passes although it tests nothing',
+      edit(
+        'sim/check/history-files/judge.ts',
+        '...gapsInOperations(recording, types)',
+        '...gapsInOperations(recording, types).slice(1)',
+      ),
+    ),
+    bug(
+      'missing-times-pass',
+      'transactions without times pass as strictly serializable',
+      edit(
+        'sim/check/history-files/judge.ts',
+        'recording.lacksTimes === true',
+        'recording.lacksTimes === null',
       ),
     ),
   ],
