@@ -3,7 +3,7 @@
 import { defineExercise } from 'wavetank';
 import type { Definition, Fault, RegisterOperation, Scenario } from 'wavetank/sim';
 import { keyValueClients, UNREADABLE_ANSWER } from '../given/key-value-clients.js';
-import { everyThird, freeze, lasting, ledByNode1, rounds, until, withClients } from '../given/scenarios.js';
+import { asks, everyThird, freeze, lasting, ledByNode1, rounds, until, withClients } from '../given/scenarios.js';
 import { nodeOf, ownPartsOf, raftOf, viewsOf, type Layers, type ReplicatedService } from '../given/server.js';
 import { isSmall } from '../given/size.js';
 
@@ -23,6 +23,17 @@ const readers: typeof oneKey = {
   next({ client, number, nodes }) {
     if (client > 1) return { type: 'read', key: 'k1' };
     return { type: 'write', key: 'k1', id: `${client}:${number}`, nodes, value: 1_000 + number };
+  },
+};
+
+/** Client 1 counts up. Client 2 expects a value that is still to come, so a late copy of its failed compareAndSet could succeed. */
+const hopeful: typeof oneKey = {
+  ...oneKey,
+  next({ client, number, nodes }) {
+    if (number % 2 === 1) return { type: 'read', key: 'k1' };
+    const update = { key: 'k1', id: `${client}:${number}`, nodes, value: 1_000 * client + number };
+    if (client === 1) return { type: 'write', ...update };
+    return { type: 'compareAndSet', ...update, from: 1_002 + number + 2 * (number % 3) };
   },
 };
 
@@ -140,6 +151,18 @@ function newLeaders(drawn: Scenario): Scenario {
   });
 }
 
+/** Confirmations are on their way to node 1 while it is replaced. They arrive after later reads, and before any word of its successor. */
+function lateConfirmations(drawn: Scenario): Scenario {
+  const window = { atMs: 1_000, untilMs: 3_000 };
+  const faults: readonly Fault[] = [
+    ...[2, 3].map((from): Fault => ({ type: 'SlowLink', from, to: 1, delayMs: 1_500, ...window })),
+    { type: 'Mute', target: { node: 1 }, ...window, atMs: 1_150 },
+    ...freeze([1], window.atMs, window.untilMs),
+  ];
+  const scenario = withClients(ledByNode1(drawn, 3_000, faults), { clients: 4, clientTimeoutMs: 100, giveUpChance: 500_000 });
+  return { ...scenario, interventions: [...asks(1, 1_020, 4), ...asks(1, 2_470, 4)] };
+}
+
 const TWICE =
   'Look for two entries with the same client and number. The second must change nothing, and must get the answer of the first.';
 
@@ -180,6 +203,15 @@ export const exercise = defineExercise({
       hint: { linearizability: `${TWICE} A later request of that client may lie between them.` },
     },
     {
+      name: 'late failures',
+      points: 1,
+      seeds: 6,
+      fixedSeeds: 6,
+      workload: hopeful,
+      scenario: lateRequests,
+      hint: { linearizability: 'A compareAndSet has failed, and its copy arrives when the value fits. Does the service remember a request that has changed nothing?' },
+    },
+    {
       name: 'crashes',
       points: 3,
       seeds: 4,
@@ -209,6 +241,15 @@ export const exercise = defineExercise({
         linearizability:
           'A node that takes itself for the leader may have been replaced. Which nodes told it otherwise after the read arrived? Was each in no later term, and was each counted once? Its clock proves nothing here.',
       },
+    },
+    {
+      name: 'late confirmations',
+      points: 1,
+      seeds: 4,
+      fixedSeeds: 4,
+      workload: readers,
+      scenario: lateConfirmations,
+      hint: { linearizability: 'Find the confirmations that the leader has counted for the old read. Were they sent before that read arrived?' },
     },
     {
       name: 'a new leader',

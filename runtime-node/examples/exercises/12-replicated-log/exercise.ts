@@ -13,6 +13,8 @@ type History = readonly Operation<{ readonly type: string; readonly value?: numb
 const FAULTS_MS = 4_000;
 /** The time at which a node is lost for good. */
 const LOSS_MS = 2_000;
+/** Without faults, a read may lack the appends of this time. */
+const STALE_MS = 3_000;
 
 function clients(consistency: 'strong' | 'eventual', operationsPerClient = 30, thinkMs = 100) {
   return workloads.log<Request, Answer>({
@@ -101,6 +103,19 @@ function loseNode(drawn: Scenario): Scenario {
   };
 }
 
+/** Node 1 is cut off, clients repeat their appends, and then it is lost. In odd seeds it restarts in between. */
+function loseAfterRetries(drawn: Scenario): Scenario {
+  const target = { node: 1 };
+  const faults: readonly Fault[] = [
+    { type: 'Isolate', target, atMs: 1_200, untilMs: LOSS_MS + 10 },
+    ...(drawn.seed % 2 === 1 ? [{ type: 'Crash', target, atMs: 1_350, untilMs: 1_370 } as const] : []),
+    { type: 'LoseDisk', node: 1, atMs: LOSS_MS },
+  ];
+  const scenario = loseNode(drawn);
+  const workload = { ...scenario.workload, beginMs: 1_100, clientTimeoutMs: 200, giveUpChance: 200_000 };
+  return { ...scenario, faults, workload };
+}
+
 /** The workload excuses a lost value if a node stays down, and this exercise does not. */
 function survivorsHaveAll(healed: readonly number[], history: History): true | string {
   // Other checks name the cause if no append is answered.
@@ -131,6 +146,23 @@ function readsAreQuick(history: History): true | string {
   );
 }
 
+/** Without this, a node could show an empty log until the clients have stopped. */
+function readsAreRecent(history: History): true | string {
+  for (const read of history) {
+    const { output, invokedAt } = read;
+    if (output?.type !== 'Values') continue;
+    const shown = new Set(output.values);
+    const missing = history.find(
+      ({ input: { value }, answeredAt = Infinity }) =>
+        value !== undefined && answeredAt + 1_000 * STALE_MS < invokedAt && !shown.has(value),
+    );
+    if (missing !== undefined)
+      return `Read #${read.id} at node ${read.node} lacks ${missing.input.value}, whose append was answered more than ${STALE_MS} ms before`;
+  }
+  return true;
+}
+
+const RECENT = 'a read is not too old';
 const QUICK_READS = 'a read needs no other node';
 const SURVIVORS = 'the other nodes have each answered value';
 
@@ -146,6 +178,7 @@ export const exercise = defineExercise({
   maxEvents: 100_000,
   properties: ({ atEnd }) => [atEnd(SURVIVORS, ({ healed }, history) => survivorsHaveAll(healed, history))],
   hints: {
+    [RECENT]: 'A read must show all that the node has. How long does a new entry take to reach every node?',
     'no value appears twice':
       'A client or the network repeats an append. Does node 1 look for the value before it gives a position?',
     liveness:
@@ -210,6 +243,16 @@ export const exercise = defineExercise({
       hint: 'On how many disks was the value when its client got the answer? If node 1 is lost, from whom does the shorter log get the rest?',
     },
     {
+      name: 'retries before a loss',
+      points: 1,
+      fixedSeeds: 6,
+      answeredPercent: 0,
+      nodes: [3],
+      assumes: {},
+      scenario: loseAfterRetries,
+      hint: 'Node 1 finds a repeated append in its log. Does that say that another disk has the value? What does node 1 know of the other disks after a restart?',
+    },
+    {
       name: 'a sick node',
       points: 1,
       seeds: 5,
@@ -232,6 +275,10 @@ export const exercise = defineExercise({
       assumes: { linksLose: false, maxDown: 0, linkMs: 10 },
       answeredPercent: 100,
       atMost: { bytesPerOperation: 600 },
+      properties: ({ atEnd }) => [
+        atEnd(SURVIVORS, ({ healed }, history) => survivorsHaveAll(healed, history)),
+        atEnd(RECENT, (_cluster, history) => readsAreRecent(history)),
+      ],
       scenario: (drawn) => ({ ...short(drawn), calm: { ...drawn.calm, atMs: 20_000 }, minimumMs: 20_000 }),
       hint: 'A message must not grow with the log. Let each node say how long its log is, and send it only the rest.',
     },

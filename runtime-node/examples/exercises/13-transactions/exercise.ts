@@ -13,6 +13,8 @@ export type Answer = { readonly lists: readonly (readonly number[])[] };
 type History = readonly Operation<{ readonly steps: readonly Step[] }, Answer>[];
 
 const FAULTS_MS = 4_000;
+/** While no message is lost, a read may lack the appends of this time. */
+const STALE_MS = 3_000;
 
 function clients(
   isolation: 'strict-serializable' | 'read-uncommitted' | 'read-committed',
@@ -105,6 +107,21 @@ function areAtomic(history: History): true | string {
   return true;
 }
 
+/** An empty list fits every weak level. So without this, a node could show nothing until the final reads. */
+function areRecent(history: History): true | string {
+  for (const { id, node, input, output, invokedAt } of history) {
+    if (output === undefined) continue;
+    const keys = input.steps.filter(({ type }) => type === 'read').map(({ key }) => key);
+    const missing = history
+      .filter(({ answeredAt = Infinity }) => answeredAt + 1_000 * STALE_MS < invokedAt)
+      .flatMap((writer) => writer.input.steps.filter((step) => step.type === 'append'))
+      .find(({ key, value }) => keys.some((each, i) => each === key && !output.lists[i]?.includes(value)));
+    if (missing !== undefined)
+      return `Transaction #${id} at node ${node} lacks ${missing.value} in ${missing.key}, whose append was answered more than ${STALE_MS} ms before`;
+  }
+  return true;
+}
+
 function areQuick(history: History): true | string {
   const slow = history.find(({ invokedAt, answeredAt = Infinity }) => answeredAt - invokedAt > 500_000);
   return (
@@ -114,6 +131,7 @@ function areQuick(history: History): true | string {
 }
 
 const ATOMIC = 'a transaction is seen whole or not at all';
+const RECENT = 'a read is not too old';
 const AVAILABLE = 'a transaction needs no other node';
 
 export const exercise = defineExercise({
@@ -127,6 +145,7 @@ export const exercise = defineExercise({
   fixedSeeds: 3,
   maxEvents: 100_000,
   hints: {
+    [RECENT]: 'A read must show all that has its place. How long does an append take to reach every node?',
     [ATOMIC]: 'Do the appends of a transaction travel together, and does a node apply them in one step?',
   },
   stages: [
@@ -145,6 +164,7 @@ export const exercise = defineExercise({
       points: 2,
       assumes: { linksLose: false, maxDown: 0 },
       workload: readsFirst(clients('read-uncommitted')),
+      properties: ({ atEnd }) => [atEnd(RECENT, (_cluster, history) => areRecent(history))],
       scenario: (drawn) => short(drawn, [], LATE),
       hint: 'All nodes must put the transactions into the same order, in all lists. Who decides that order?',
     },
@@ -152,7 +172,7 @@ export const exercise = defineExercise({
       name: 'read committed',
       points: 2,
       assumes: { linksLose: false, maxDown: 0 },
-      properties: ({ atEnd }) => [atEnd(ATOMIC, (_cluster, history) => areAtomic(history))],
+      properties: ({ atEnd }) => [atEnd(ATOMIC, (_cluster, history) => areAtomic(history)), atEnd(RECENT, (_cluster, history) => areRecent(history))],
       scenario: (drawn) => short(drawn, [], LATE),
       hint: 'Does a node show an append before it knows its place? Or has a read seen a transaction that was half applied?',
     },

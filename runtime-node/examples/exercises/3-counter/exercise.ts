@@ -1,6 +1,7 @@
 /** The stages of the exercise on a counter that converges, and what they check. */
 
 import { defineExercise, workloads } from 'wavetank';
+import type { Operation } from 'wavetank/sim';
 
 export type Request = { readonly type: 'add'; readonly amount: number } | { readonly type: 'read' };
 /** A read gets `value`. */
@@ -16,6 +17,24 @@ function clients(decrements: boolean, operationsPerClient = 15, thinkMs = 250) {
 }
 
 const CALM_MS = 8_000;
+/** Without faults, a read may lack the adds of this time. */
+const STALE_MS = 3_000;
+
+type History = readonly Operation<{ readonly type: string; readonly amount?: number }, Answer>[];
+
+/** Without this, a node could show 0 until the clients have stopped. All amounts must be positive. */
+function readsAreRecent(history: History): true | string {
+  for (const { id, node, output, invokedAt } of history) {
+    const least = history
+      .filter(({ answeredAt = Infinity }) => answeredAt + 1_000 * STALE_MS < invokedAt)
+      .reduce((sum, { input: { amount = 0 } }) => sum + amount, 0);
+    if (output?.value !== undefined && output.value < least)
+      return `Read #${id} at node ${node} shows ${output.value}, but adds of ${least} were answered more than ${STALE_MS} ms before`;
+  }
+  return true;
+}
+
+const RECENT = 'a read is not too old';
 
 export const exercise = defineExercise({
   name: 'counter',
@@ -30,12 +49,14 @@ export const exercise = defineExercise({
     drawn.faults.length > 0
       ? drawn
       : { ...drawn, calm: { ...drawn.calm, atMs: CALM_MS }, minimumMs: CALM_MS },
+  hints: { [RECENT]: 'A read must count what the node has heard of the others. How often do they tell it?' },
   stages: [
     {
       name: 'no faults',
       points: 1,
-      workload: clients(false),
+      workload: clients(false, 25),
       assumes: { linksLose: false, maxDown: 0 },
+      properties: ({ atEnd }) => [atEnd(RECENT, (_cluster, history) => readsAreRecent(history))],
       profiles: ['calm'],
       seeds: 4,
       answeredPercent: 100,
