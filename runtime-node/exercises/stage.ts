@@ -9,6 +9,7 @@
 
 import type { Operation } from '../../sim/check/linearizability/history.js';
 import type { Scenario } from '../../sim/scenario/scenario.js';
+import { findingsOfReads } from '../../sim/sweep/blind-checks.js';
 import { runSampled } from '../../sim/sweep/purity-sample.js';
 import { beginSweep, createTally, neverChecked, neverReached } from '../../sim/sweep/report.js';
 import { ALL_PROFILES, scenarioOfSeed } from '../../sim/system/choose-profile.js';
@@ -18,6 +19,7 @@ import type { AnyRunListener } from '../../sim/system/run-listener.js';
 import { VACUOUS } from '../../sim/system/run.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import type { Finding as FailedRun } from '../simulator/sweep/failure-files.js';
+import { createInspector } from '../simulator/sweep/reads/inspector.js';
 import { withStepLimit } from '../simulator/sweep/step-limit.js';
 import { RECHECK_PERCENT } from '../simulator/sweep/task.js';
 import { withModuleVariables } from '../simulator/sweep/variables/reachable.js';
@@ -100,6 +102,7 @@ function firstFailure(
     const result = runSampled(system, scenario, { from: first, recheckPercent: RECHECK_PERCENT }, () => ({
       listeners: [listener],
       mayRestart: true,
+      inspector: createInspector(),
     }));
     const { report } = result;
     for (const text of report.warnings ?? []) warn?.(text);
@@ -137,6 +140,7 @@ function firstFailure(
   // An undecided run may be the one in which a check had something to look at.
   if (idle.length > 0 && untested.length === 0)
     return failed({ property: EXERCISED, detail: `No run got as far as: ${idle.join(', ')}.` });
+  untested.push(...findingsOfReads(sweep, false).filter((each) => kindOf(each) === 'untested'));
   // The fixed seeds come last, and count for no share. So they change a grade only if one of them fails.
   const ofFixed = tallyOf(system, stage, 1);
   for (const seed of fixedSeedsOf(stage, from)) {

@@ -206,6 +206,17 @@ describe('the findings of a stage', () => {
     expect(failureOf({}, { workload: undecided, scenario, properties })?.seed).toBe(2);
   });
 
+  it("a teacher's check that reads a misspelt field gives no grade", () => {
+    type Ended = readonly { readonly output?: { readonly valeus: number } | undefined }[];
+    const properties = () => [
+      atEnd('it is short', (_cluster, history) =>
+        (history as Ended).every(({ output }) => !(output && output.valeus > 0)),
+      ),
+    ];
+
+    expect(() => failureOf({}, { properties })).toThrow(/reads .*valeus, which was never there/);
+  });
+
   it('a scenario that throws gives no grade', () => {
     const scenario = (drawn: Scenario): Scenario => (drawn.seed === 2 ? assert.fail('no such node') : drawn);
 
