@@ -10,6 +10,8 @@
  * renaming of nodes. That is sound, because such states have the same successors up to that renaming.
  */
 
+import { kindOf } from '../system/findings/finding.js';
+import { verdictOfKinds, type FindingKind } from '../system/findings/kinds.js';
 import { createFingerprint, put, restart, seal, type Fingerprint } from './fingerprint.js';
 import type { Breach, Checks, StateModel, Property } from './model.js';
 import { addSeen, createSeen, seenBytes, wayTo, type Seen } from './seen.js';
@@ -38,7 +40,7 @@ export interface Progress {
 
 /**
  * `holds`: all states within the bound were seen, and no property broke. `broken`: a property broke. `unknown`: a limit was
- * reached first, or nothing was checked.
+ * reached first, or a check was left out.
  */
 export type ExploreVerdict = 'holds' | 'broken' | 'unknown';
 
@@ -59,6 +61,8 @@ export interface ExploreResult<Action> extends Progress {
   /** How likely it is that two states had one fingerprint, in parts per billion, rounded up. */
   readonly collisionPpb: number;
 }
+
+const VERDICTS = { valid: 'holds', invalid: 'broken', unknown: 'unknown' } as const;
 
 /** The number of generated states, distinct or not, between two reports of progress. */
 const STATES_PER_REPORT = 4_096;
@@ -324,12 +328,14 @@ function resultOf<State, Action>(search: Search<State, Action>): ExploreResult<A
   const breach = search.breach ?? never;
   const counterexample = search.brokenAt < 0 ? undefined : walkTo(search, search.brokenAt);
   const checks = model.checks?.();
-  const isOpen = limit !== undefined || checks?.checked.length === 0 || checks?.uncalled !== undefined;
+  const kinds: FindingKind[] = checks?.untested.map(kindOf) ?? [];
+  if (breach !== undefined) kinds.push('broken');
+  if (limit !== undefined) kinds.push('untested');
   return {
     ...progressOf(search),
     // The remedy applies only to an exploration that has covered its whole bound.
     ...(checks && { checks: (limit ?? breach) === undefined ? checks : { ...checks, remedy: null } }),
-    verdict: breach !== undefined ? 'broken' : isOpen ? 'unknown' : 'holds',
+    verdict: VERDICTS[verdictOfKinds(kinds)],
     limit: breach === undefined ? limit : undefined,
     breach,
     counterexample:

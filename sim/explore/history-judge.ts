@@ -26,8 +26,10 @@ export interface Tally {
   whyUndecided: string | undefined;
 }
 
+/** @param see gets each history before it is judged. */
 export function historyJudge<Answer>(
   workload: Pick<Workload<never, never, Answer>, 'checks' | 'judge'>,
+  see: (history: readonly Operation<unknown, Answer>[]) => void,
 ): HistoryJudge<Answer> {
   const tally: Tally = { judged: 0, unchecked: undefined, undecided: 0, whyUndecided: undefined };
   const judge = (operations: readonly Operation<unknown, Answer>[]): Judgement => {
@@ -46,6 +48,7 @@ export function historyJudge<Answer>(
   };
   const decide = remembered(({ operations }: ClientHistory<Answer>): { readonly breach?: Breach } => {
     if (operations.every(({ answeredAt }) => answeredAt === undefined)) return {};
+    see(operations);
     const { verdict, failure, unchecked } = judge(operations);
     if (verdict === 'unknown') return undecided('its verdict is unknown');
     if (verdict === 'valid') {

@@ -4,6 +4,7 @@
  * States are immutable, and `next` is pure. A model is finite, or `withinBound` makes it so.
  */
 
+import type { Finding } from '../system/findings/finding.js';
 import type { Fingerprint } from './fingerprint.js';
 
 /**
@@ -28,7 +29,7 @@ export interface StateModel<State, Action> {
   withinBound?(state: State): boolean;
   /** The action in a few words. Different actions of one state must have different texts, because schedules name actions by them. */
   describe(action: Action): string;
-  /** Called when an exploration ends. If nothing was checked, the verdict is not `holds`. */
+  /** Called when an exploration ends. If anything is untested, the verdict is not `holds`. */
   checks?(): Checks;
 }
 
@@ -39,9 +40,14 @@ export interface Checks {
   /** The clients' judge, with the number of distinct histories with answers that it judged; null without one. */
   readonly judge: { readonly name: string; readonly histories: number } | null;
   readonly notChecked: readonly { readonly name: string; readonly why: string }[];
-  /** Describes each check of the definition that nothing calls. With any, the verdict is not `holds`. */
+  /** Describes each check of the definition that nothing calls. */
   readonly uncalled?: readonly string[];
-  /** The remedy if nothing was checked; otherwise null. */
+  /** What keeps the verdict from being `holds`, such as a check that was left out. */
+  readonly untested: readonly Finding[];
+  /** The keys of the system's `accept` that have excused something. */
+  readonly accepted: readonly string[];
+  readonly warnings: readonly string[];
+  /** The remedy if nothing was checked, or the clients' judge has decided too little; otherwise null. */
   readonly remedy: string | null;
 }
 
@@ -52,6 +58,8 @@ export type Property<State> = Always<State> | Sometimes<State> | Eventually<Stat
 export interface Breach {
   readonly property: string;
   readonly detail: string;
+  /** The file and the line of an exception, as `accept` may name them. */
+  readonly place?: string;
 }
 
 /** A property that must hold in every state. */

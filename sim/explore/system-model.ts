@@ -2,30 +2,32 @@
  * Turns any system into a model. It has the same machines, `always` properties and clients' judge as a simulated run, and
  * explores every schedule within a bound.
  *
- * `eventually` properties are left to the simulator, because the bound cuts paths off before they finish.
+ * `eventually` properties are left to the simulator, because the bound cuts paths off before they finish. The search goes
+ * on beyond a breach that the system accepts, so that it hides no other.
  */
 
-import { nodeId, type NodeId } from '../../core/machine/units.js';
-import { groupsOf, type Groups } from '../faults/node-groups.js';
+import { groupsOf } from '../faults/node-groups.js';
 import type { Scenario } from '../scenario/scenario.js';
-import { formOf } from '../system/form-of.js';
-import { subjectOf } from '../system/plain-subject.js';
+import { findingsOfReads } from '../sweep/blind-checks.js';
+import { acceptedAs } from '../system/accept.js';
 import { CheckRunner } from '../system/check-runner.js';
 import { uncalledIn } from '../system/definition-mistakes.js';
-import { checkOf, viewOfCluster } from '../system/properties.js';
-import type { Cluster, Property } from '../system/property.js';
-import type { System } from '../system/system.js';
+import { finding, type Finding } from '../system/findings/finding.js';
+import { formOf } from '../system/form-of.js';
+import type { Inspector } from '../system/inspector.js';
+import { subjectOf } from '../system/plain-subject.js';
+import type { LeftOut, System } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
 import { createObserver } from '../trace/recorder.js';
-import { failureBy, PropertyBroken } from '../world/state.js';
+import { PropertyBroken } from '../world/state.js';
 import { assumedBy, type AssumedSpec } from './assumed.js';
 import { exploredClients, NO_HISTORY, type ClientHistory } from './client-history.js';
 import { historyJudge } from './history-judge.js';
 import { machineModel } from './machine-model.js';
-import type { Bounds, MachineAction, MachineModel, World } from './machine-spec.js';
-import type { Property as ModelProperty } from './model.js';
-import { checksOf, faultsRuledOut } from './system-checks.js';
-import { joinLists } from '../../core/machine/list-records.js';
+import type { Bounds, MachineAction, MachineModel } from './machine-spec.js';
+import type { Breach, Property } from './model.js';
+import { checksOf, leftOutByAssumptions, skippedCheck } from './system-checks.js';
+import { modelled } from './system-properties.js';
 
 /** The size of the cluster that `systemModel` explores. */
 export interface SystemBound {
@@ -48,6 +50,8 @@ export const DEFAULT_SYSTEM_BOUND: Omit<SystemBound, 'nodes'> = {
   requests: 2,
 };
 
+const JUDGE = { name: 'clients.judge', parameters: ['history'] };
+
 /** The model that `systemModel` returns, for `explore`. */
 export type SystemModel<State, Message, Request, Answer, Stored> = MachineModel<
   State,
@@ -63,8 +67,22 @@ export function systemModel<Settings, State, Message, Request, Answer, Stored>(
   system: System<Settings, State, Message, Request, Answer, Stored>,
   bound: SystemBound,
 ): SystemModel<State, Message, Request, Answer, Stored> {
+  return inspectedModel(system, bound, undefined);
+}
+
+/** As `systemModel`, with an inspector that sees each call of a check. Only the runtime can make one. */
+export function inspectedModel<Settings, State, Message, Request, Answer, Stored>(
+  system: System<Settings, State, Message, Request, Answer, Stored>,
+  bound: SystemBound,
+  inspector: Inspector | undefined,
+): SystemModel<State, Message, Request, Answer, Stored> {
+  const { accept } = system;
+  const { exploring, sweeping } = formOf(system);
   const scenario = scenarioWithin(system, bound);
-  const machineOf = system.machineOf(scenario);
+  const runner = new CheckRunner({ accept, inspector });
+  const plainMachineOf = system.machineOf(scenario);
+  const machineOf = exploring.machinesCheckedBy?.(runner, scenario) ?? plainMachineOf;
+  const lacking = new Map<string, LeftOut>();
   const subject = subjectOf(system);
   const { disk, bounds, nodes } = bound;
   const { workload, properties = [], assumes = {} } = system;
@@ -73,7 +91,10 @@ export function systemModel<Settings, State, Message, Request, Answer, Stored>(
     requests: bound.requests,
   };
   const clients = workload && exploredClients(workload, scenario, turns);
-  const judged = workload?.judge === undefined ? undefined : historyJudge(workload);
+  const judged =
+    workload?.judge === undefined
+      ? undefined
+      : historyJudge(workload, (history) => inspector?.see(JUDGE, exploring.ownJudge, [history]));
   const spec: AssumedSpec<State, Message, Request, Answer, Stored, ClientHistory<Answer>> = {
     nodes,
     machineOf: (node) => machineOf(node, 0),
@@ -96,11 +117,17 @@ export function systemModel<Settings, State, Message, Request, Answer, Stored>(
     },
     properties: [
       ...properties.flatMap((property) =>
-        modelled<State, Message, Stored, ClientHistory<Answer>>(
-          property,
-          assumes.groups && groupsOf(assumes, nodes),
-          (node, state) => subject.describeState(node, state),
-        ),
+        modelled<State, Message, Stored, ClientHistory<Answer>>(property, {
+          // The properties of such a system only pass on what its machines have found.
+          runner: exploring.machinesCheckedBy === undefined ? runner : new CheckRunner(),
+          groups: assumes.groups && groupsOf(assumes, nodes),
+          describeState: (node, state) => subject.describeState(node, state),
+          onLacking: (name, part) =>
+            void (
+              lacking.has(name) ||
+              lacking.set(name, skippedCheck(name, `it uses \`${part}\`, which only \`wavetank sim\` has`))
+            ),
+        }),
       ),
       {
         type: 'Always',
@@ -111,15 +138,57 @@ export function systemModel<Settings, State, Message, Request, Answer, Stored>(
     describeMessage: (message) => subject.describeMessage(message),
     describeRequest: (request) => subject.describeRequest?.(request) ?? JSON.stringify(request),
   };
-  const leftOut = formOf(system).exploring.leftOutOfExploration?.(scenario.settings) ?? [];
+  const leftOut = [
+    ...(exploring.leftOutOfExploration?.(scenario.settings) ?? []),
+    // Only a system of `defineSystem` lists all its checks.
+    ...(sweeping.machineCode === undefined ? [skippedCheck("the checks in the system's own `begin`")] : []),
+  ];
   const uncalled = uncalledIn(system);
-  const explored = properties.filter(({ name }) => leftOut.every((each) => each.name !== name));
+  const model = machineModel(spec);
+  const accepted = new Set<string>();
+  const findings = (): readonly Finding[] => [
+    ...uncalled.map((text) => finding('a check is never called', text)),
+    // A condition that is never met may lie beyond the bound.
+    ...findingsOfReads(inspector?.outcome({}) ?? {}, false),
+    ...(model.initial.some(({ breach }) => breach !== undefined)
+      ? [finding('no check is explored', 'the nodes fail at their start')]
+      : []),
+  ];
   return {
-    ...machineModel(spec),
+    ...model,
+    properties: model.properties.map((property) =>
+      excusing(property, (breach) => {
+        const name = acceptedAs(accept, breach);
+        if (name !== undefined) accepted.add(name);
+        return name !== undefined;
+      }),
+    ),
     checks: () => ({
-      ...checksOf(explored, workload, judged?.tally, [...leftOut, ...faultsRuledOut(assumes, bounds, nodes)]),
+      ...checksOf({
+        properties: properties.filter(({ name }) => leftOut.every((each) => each.name !== name)),
+        clients: workload,
+        tally: judged?.tally,
+        leftOut: [...leftOut, ...lacking.values(), ...leftOutByAssumptions(assumes, bounds, nodes)],
+        findings: findings(),
+        accept,
+        accepted,
+      }),
       ...(uncalled.length > 0 && { uncalled }),
     }),
+  };
+}
+
+function excusing<State>(
+  property: Property<State>,
+  isAccepted: (breach: Breach) => boolean,
+): Property<State> {
+  if (property.type !== 'Always') return property;
+  return {
+    ...property,
+    breach(state) {
+      const breach = property.breach(state);
+      return breach === undefined || isAccepted(breach) ? undefined : breach;
+    },
   };
 }
 
@@ -160,61 +229,4 @@ function requestsWithin<Settings, S, M, Q, A, D>(
   return Array.from({ length: requests }, (_, i) =>
     ask(scenario, 1 + (i % clients), 1 + Math.floor(i / clients)),
   );
-}
-
-function modelled<State, Message, Stored, History>(
-  property: Property<State, Stored>,
-  groups: Groups | undefined,
-  describeState: (node: number, state: State) => readonly string[],
-): readonly ModelProperty<World<State, Message, Stored, History>>[] {
-  const { type, name } = property;
-  if (type === 'eventually') return [];
-  const runner = new CheckRunner();
-  const check = checkOf(property);
-  const verdictIn = (world: World<State, Message, Stored, History>): boolean | string => {
-    let verdict: boolean | string = false;
-    const failure = failureBy(() => {
-      verdict = runner.call(check, viewOfCluster({ ...clusterOf(world), ...(groups && { groups }) }));
-    }, 0);
-    return failure?.detail ?? verdict;
-  };
-  if (type === 'sometimes') {
-    return [{ type: 'Sometimes', name, optional: true, holds: (world) => verdictIn(world) === true }];
-  }
-  return [
-    {
-      type: 'Always',
-      name,
-      breach(world) {
-        const verdict = verdictIn(world);
-        if (verdict === true) return undefined;
-        const states = world.nodes.flatMap(({ node, state }) =>
-          state === undefined ? [`node ${node} is down`] : describeState(node, state),
-        );
-        return {
-          property: name,
-          detail: [...(typeof verdict === 'string' ? [verdict] : []), ...states].join('\n'),
-        };
-      },
-    },
-  ];
-}
-
-function clusterOf<State, Message, Stored>({
-  nodes,
-}: World<State, Message, Stored, unknown>): Cluster<State, Stored> {
-  const ids: readonly NodeId[] = nodes.map((_, i) => nodeId(i + 1));
-  return {
-    nowMs: Math.max(...nodes.map(({ now }) => Math.floor(now))),
-    up: nodes.flatMap(({ node, state, stored }) =>
-      state === undefined ? [] : [{ id: node, state, stored: () => joinLists(stored).records }],
-    ),
-    size: nodes.length,
-    healed: ids,
-    faults: nodes.flatMap(({ node, state }) =>
-      state === undefined ? { type: 'down' as const, nodes: [node], sinceMs: 0, isLasting: false } : [],
-    ),
-    slow: [],
-    sent: () => 0,
-  };
 }

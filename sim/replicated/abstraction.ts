@@ -7,7 +7,8 @@ import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import type { Machine } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
 import { closeContents, type OpenState } from '../../core/replicated/contents.js';
-import { ONLY_SIM } from '../explore/system-checks.js';
+import { beyondBound, skippedCheck } from '../explore/system-checks.js';
+import { CheckRunner } from '../system/check-runner.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
 import { showData } from '../system/plain-subject.js';
@@ -41,7 +42,7 @@ const YEAR_MS = 365 * 86_400_000;
 const DRAWS = 200;
 const [SAMPLES_OF_A_TYPE, SAMPLES_WITHOUT_TYPE] = [2, 5];
 
-export function replicatedAbstraction(code: TestedCode): AnySystem {
+export function replicatedAbstraction(code: TestedCode, runner: CheckRunner = new CheckRunner()): AnySystem {
   const { invariants, always, eventually, sometimes, atEnd } = code.definition;
   const names = [PURE, SURVIVES, REPLIES, AUTHORED, ...namesIn(invariants, always)];
   const first: Alone = {
@@ -61,7 +62,7 @@ export function replicatedAbstraction(code: TestedCode): AnySystem {
       ),
     }),
     paceMs: () => 100,
-    machine: ({ settings }) => alone(code, first, settings.choices),
+    machine: ({ settings }) => alone(code, first, settings.choices, runner),
     clients: { ask: () => null },
     properties: (make) =>
       names.map((name) =>
@@ -78,10 +79,11 @@ export function replicatedAbstraction(code: TestedCode): AnySystem {
   }) as unknown as AnySystem;
   return {
     ...system,
-    leftOutOfExploration: (settings) =>
-      [...namesIn(eventually, sometimes, atEnd), ...usesOfContext(code, (settings as Settings).choices)].map(
-        (name) => ({ name, why: ONLY_SIM }),
-      ),
+    machinesCheckedBy: (own, scenario) => replicatedAbstraction(code, own).machineOf(scenario),
+    leftOutOfExploration: (settings) => [
+      ...namesIn(eventually, atEnd).map((name) => skippedCheck(name)),
+      ...[...namesIn(sometimes), ...usesOfContext(code, (settings as Settings).choices)].map((name) => beyondBound(name)),
+    ],
   };
 }
 
@@ -106,6 +108,7 @@ function alone(
   code: TestedCode,
   first: Alone,
   choices: readonly Choice[],
+  runner: CheckRunner,
 ): Machine<Alone, Choice, null, never, never> {
   const offer = (choice: Choice) => ({ type: 'Send', to: nodeId(1), messages: [choice] }) as const;
   return {
@@ -115,7 +118,7 @@ function alone(
       for (const event of events) {
         if (event.type === 'RequestReceived') state = { ...state, allowed: state.allowed + 1 };
         else if (event.type === 'MessageReceived' && state.allowed > 0)
-          state = { ...take(code, state, event.message), allowed: state.allowed - 1 };
+          state = { ...take(code, state, event.message, runner), allowed: state.allowed - 1 };
       }
       return {
         state,
@@ -125,7 +128,7 @@ function alone(
   };
 }
 
-function take(code: TestedCode, before: Alone, command: Choice): Alone {
+function take(code: TestedCode, before: Alone, command: Choice, runner?: CheckRunner): Alone {
   if (command === '') return { ...before, now: before.now + YEAR_MS };
   const plain = readValue(before.state) as OpenState;
   const call = applyAlone(code, closeContents(plain), {
@@ -136,7 +139,7 @@ function take(code: TestedCode, before: Alone, command: Choice): Alone {
   let { state } = before;
   const broken = failureBy(() => {
     state = followCall(code, plain, call).text;
-    checkInvariants(code, call);
+    checkInvariants(code, call, runner);
   }, 0);
   return { ...before, state, broken };
 }

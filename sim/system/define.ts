@@ -146,6 +146,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   const workload = (
     definition.clients === undefined ? definition.workload : asWorkload(definition.clients)
   ) as Workload<Settings, Request, Answer> | undefined;
+  const ownJudge: unknown = definition.clients && Reflect.get(definition.clients, 'judge');
   const versions = [machine, ...laterVersions];
   const { topology } = assumes;
   const memberOf = (node: NodeId, nodes: number) => ({
@@ -252,7 +253,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
       createRunHooks(
         {
           workload,
-          ownJudge: definition.clients && Reflect.get(definition.clients, 'judge'),
+          ownJudge,
           assumes,
           recovered: definition.recovered && ((state: State) => hasRecovered(definition, state)),
           paceMs: paceOf(definition, scenario.settings),
@@ -274,6 +275,9 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   const system = {
     ...plain,
     machineCode: versions,
+    ownJudge,
+    leftOutOfExploration: () =>
+      Object.keys(atMost).map((limit) => ({ name: `atMost.${limit}`, why: 'an exploration has no costs', isCheck: true })),
     ...sizedStorm(plan),
     subject,
     ...carrying(warnings),

@@ -33,7 +33,7 @@ export interface SystemForm<Settings, S, M, Q, A, D> extends Form {
     ToolHints<Settings, S, M, Q, A, D>,
     'uncheckedMachineOf' | 'smallStorms' | 'extraWork'
   >;
-  readonly exploring: Listed<ToolHints<Settings, S, M, Q, A, D>, 'abstraction' | 'leftOutOfExploration'>;
+  readonly exploring: Listed<ToolHints<Settings, S, M, Q, A, D>, 'abstraction' | 'leftOutOfExploration' | 'ownJudge' | 'machinesCheckedBy'>;
   readonly showing: Listed<ToolHints<Settings, S, M, Q, A, D>, 'subjectFor' | 'hintFor'>;
 }
 
@@ -42,6 +42,7 @@ export function formOf<Settings, S, M, Q, A, D>(
 ): SystemForm<Settings, S, M, Q, A, D> {
   const { subject, timeLimit, isState, listenerOf, variables, flavours, firstProfile, machineCode } = system;
   const { uncheckedMachineOf, smallStorms, extraWork, abstraction, leftOutOfExploration, hintFor } = system;
+  const { ownJudge, machinesCheckedBy } = system;
   return {
     ...(subject === undefined ? MACHINE_FORM : formOfSubject(subject)),
     toolHooks: system.toolHooks ?? {},
@@ -57,7 +58,7 @@ export function formOf<Settings, S, M, Q, A, D>(
       timesSteps: system.deployment !== undefined,
     },
     shrinking: { uncheckedMachineOf, smallStorms, extraWork },
-    exploring: { abstraction, leftOutOfExploration },
+    exploring: { abstraction, leftOutOfExploration, ownJudge, machinesCheckedBy },
     showing: { subjectFor: system.subjectFor?.bind(system), hintFor },
   };
 }

@@ -13,7 +13,7 @@ export interface Cluster<State, Stored> extends Added<{
   readonly faults: readonly SeenFault[];
   /** The nodes that work, but have a slow link, processor or disk now. */
   readonly slow: readonly NodeId[];
-  /** Counts the messages that nodes have sent to other nodes, whether they arrived or not. `explore` always gives 0. */
+  /** Counts the messages that nodes have sent to other nodes, whether they arrived or not. `explore` cannot count them. */
   readonly sent: (filter?: MessageFilter) => number;
 }> {
   readonly nowMs: number;

@@ -9,6 +9,7 @@ import type { Machine, Step } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { Assumptions } from '../faults/assumptions.js';
 import type { Scenario } from '../scenario/scenario.js';
+import type { CheckRunner } from './check-runner.js';
 import type { SystemRules } from '../scenario/schema.js';
 import type { SystemSubject } from '../trace/subject.js';
 import type { Workload } from '../workload/workload.js';
@@ -77,6 +78,14 @@ export interface System<Settings, State, Message, Request, Answer, Stored>
   begin(scenario: Scenario<Settings>, context: RunContext): RunHooks<State, Message, Request, Answer, Stored>;
 }
 
+/** Something that an exploration does not cover. @internal */
+export interface LeftOut {
+  readonly name: string;
+  readonly why: string;
+  /** False for a fault, a request or a goal, whose absence hides no failure within the bound. */
+  readonly isCheck: boolean;
+}
+
 /**
  * Optional members by which Wavetank's own kinds of system guide sweeps, shrinking and reports. They are public only because an
  * earlier release had them in `System`.
@@ -99,13 +108,18 @@ export interface ToolHints<Settings, State, Message, Request, Answer, Stored> {
   /** A teacher's hint for a broken property. */
   readonly hintFor?: (property: string) => string | undefined;
   /**
-   * The properties that an exploration with these settings does not check.
+   * What an exploration with these settings leaves out, beside the system's `properties`.
    *
    * @internal
    */
-  readonly leftOutOfExploration?: (
-    settings: Settings,
-  ) => readonly { readonly name: string; readonly why: string }[];
+  readonly leftOutOfExploration?: (settings: Settings) => readonly LeftOut[];
+  /** The user's own function `clients.judge`, for an inspector. @internal */
+  readonly ownJudge?: unknown;
+  /** For an abstraction, whose machines call the user's checks: the same machines, calling them through this runner. @internal */
+  readonly machinesCheckedBy?: (
+    runner: CheckRunner,
+    scenario: Scenario<Settings>,
+  ) => MachineOf<State, Message, Request, Answer, Stored>;
   /**
    * The scenario of a seed in `wavetank sim`, if that differs from the result of `storm`.
    *

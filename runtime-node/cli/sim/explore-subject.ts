@@ -1,8 +1,9 @@
 /** What `wavetank explore` is asked to explore. */
 
 import type { Breach, StateModel } from '../../../sim/explore/model.js';
+import type { AcceptFlag } from './accept-option.js';
 
-export interface ExploreFlags {
+export interface ExploreFlags extends AcceptFlag {
   readonly system?: string;
   readonly variant?: string;
   readonly seed: number;

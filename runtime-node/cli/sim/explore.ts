@@ -5,12 +5,14 @@ import { explore, type ExploreResult, type ExploreVerdict } from '../../../sim/e
 import { follow, parseSchedule, SCHEDULE_FORMAT, type Schedule } from '../../../sim/explore/schedule.js';
 import {
   DEFAULT_SYSTEM_BOUND,
+  inspectedModel,
   recordWay,
-  systemModel,
   type SystemBound,
 } from '../../../sim/explore/system-model.js';
+import { nameOf, type Finding } from '../../../sim/system/findings/finding.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import { sourceFor } from '../../modules/trace-source.js';
+import { quoted } from '../../support/quoted.js';
 import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../support/colours.js';
@@ -19,12 +21,14 @@ import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { traceText } from '../../simulator/sweep/failure-files.js';
 import { withExploredStepLimit } from '../../simulator/sweep/step-limit.js';
 import { loadSystem } from '../../systems/load-system.js';
+import { createInspector } from '../../simulator/sweep/reads/inspector.js';
+import { acceptOption } from './accept-option.js';
 import { describeBreach, type ExploreFlags, type Subject } from './explore-subject.js';
 import { trySystem, variantOption } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { writeOutput } from '../../support/output-file.js';
 
-/** 0: all holds within the bound. 1: a property failed. 2: bad arguments. 3: a limit came first, or nothing was checked. */
+/** 0: all holds within the bound. 1: a property failed. 2: bad arguments. 3: a limit came first, or a check was left out. */
 const EXIT_CODES: Readonly<Record<ExploreVerdict, number>> = { holds: 0, broken: 1, unknown: 3 };
 
 /** More than this does not fit into the memory that Node.js takes by default. */
@@ -97,6 +101,7 @@ export function exploreCommand(): Command {
       'write the counterexample to this file (node, and with --system: as a trace for `wavetank replay`)',
     )
     .option('--replay <file>', 'follow a counterexample again, step by step; its settings count')
+    .addOption(acceptOption('with --system: as a name in its `accept`, such as "a check is not explored"'))
     .option('--json', 'print one JSON object')
     .addHelpText(
       'after',
@@ -109,8 +114,8 @@ Of a system of your own, every \`always\` property is checked in every state, th
 and every \`sometimes\` that was reached is named. Its bound is --nodes, --timeouts, --crashes, --requests, --clients,
 --losses, --duplicates, --messages, --overflow and --disk.
 
-Exit codes: 0 all holds within the bound, 1 a property failed, 2 bad arguments, 3 a limit came first or nothing
-was checked.
+Exit codes: 0 all holds within the bound, 1 a property failed, 2 bad arguments, 3 a limit came first or a
+check was left out.
 
 Examples:
   wavetank explore
@@ -134,6 +139,7 @@ Examples:
 
 async function subjectOf(flags: ExploreFlags, command: Command): Promise<Subject> {
   if (flags.system !== undefined) return systemSubject(flags.system, flags, command);
+  if (flags.accept !== undefined) refuseArguments(command, '--accept needs --system');
   const { builtInSubject } = await import('./explore-models.js');
   return builtInSubject(flags, command);
 }
@@ -172,7 +178,7 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
     return refuseCaught(command, error);
   }
   const { abstraction } = formOf(whole).exploring;
-  const system = abstraction ?? withExploredStepLimit(whole);
+  const system = { ...(abstraction ?? withExploredStepLimit(whole)), accept: { ...whole.accept, ...flags.accept } };
   const isAbstract = abstraction !== undefined;
   const { bounds, ...base } = isAbstract ? ABSTRACT_BOUND : DEFAULT_SYSTEM_BOUND;
   const bound: SystemBound = {
@@ -195,7 +201,7 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
     name: system.name,
     settings: { ...(flags.variant === undefined ? {} : { variant: flags.variant }), ...bound },
     use: (body) => {
-      const run = (): ReturnType<typeof body> => body(systemModel(system, bound));
+      const run = (): ReturnType<typeof body> => body(inspectedModel(system, bound, createInspector()));
       return formOf(system).surround(run);
     },
     traceText: (actions, breach, traceFile) => {
@@ -306,8 +312,8 @@ function textOf(result: ExploreResult<unknown>, report: Report): string {
   const { verdict, states, generated, depth, limit, breach, collisionPpb, tableBytes } = result;
   const colour = { holds: pc.green, broken: pc.red, unknown: pc.yellow }[verdict];
   const why = { states: '--max-states', depth: '--max-depth', interrupted: 'an interruption' };
-  const gap = result.checks?.uncalled === undefined ? 'nothing was checked' : 'a check is never called';
-  const empty = verdict === 'unknown' ? `: ${gap}` : '';
+  const gaps = new Set(result.checks?.untested.map(({ rule }) => rule));
+  const empty = verdict === 'unknown' ? `: ${[...gaps].join(', ')}` : '';
   const lines = [
     `model      ${report.model}: ${describeSettings(report.settings)}`,
     `verdict    ${colour(verdict)}${limit === undefined ? empty : `: ${why[limit]} came before the end of the bound`}`,
@@ -326,9 +332,11 @@ function textOf(result: ExploreResult<unknown>, report: Report): string {
   return lines.join('\n');
 }
 
-function describeChecks({ checks, verdict }: ExploreResult<unknown>): readonly string[] {
+function describeChecks({ checks, verdict, limit }: ExploreResult<unknown>): readonly string[] {
   if (checks === undefined) return [];
-  const { checked, judge, notChecked, uncalled = [], remedy } = checks;
+  const { checked, judge, notChecked, accepted, warnings, remedy } = checks;
+  // Before the end of the bound, a check may only have had too little to see.
+  const untested = verdict === 'unknown' && limit === undefined ? checks.untested : [];
   const describe = (name: string): string =>
     name === judge?.name
       ? `${name} (${grouped(judge.histories)} ${judge.histories === 1 ? 'history' : 'histories'} with answers)`
@@ -343,9 +351,15 @@ function describeChecks({ checks, verdict }: ExploreResult<unknown>): readonly s
           'unchecked',
           notChecked.map(({ name, why }) => `${name}: ${why}`),
         )),
-    ...rows('uncalled', uncalled),
     ...rows('remedy', remedy === null ? [] : [remedy]),
+    ...rows('untested', untested.flatMap(linesOf)),
+    ...rows('accepted', accepted),
+    ...rows('warning', warnings),
   ];
+}
+
+function linesOf(each: Finding): readonly string[] {
+  return [each.text, `  if intended: --accept ${quoted(nameOf(each))}`];
 }
 
 function describeSettings(settings: Readonly<Record<string, unknown>>): string {

@@ -13,8 +13,9 @@ import { NO_ENTITY_RECORD, type EntityRecord, type EntityTimer } from '../../../
 import type { HostEffect, Machine } from '../../../core/machine/machine.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
-import { ONLY_SIM } from '../../explore/system-checks.js';
-import { CHECK_KINDS, namesIn } from '../../system/checks.js';
+import { beyondBound, skippedCheck } from '../../explore/system-checks.js';
+import type { CheckRunner } from '../../system/check-runner.js';
+import { namesIn } from '../../system/checks.js';
 import { AUTHORED } from '../../world/authored.js';
 import { defineSystem } from '../../system/define.js';
 import type { System } from '../../system/system.js';
@@ -66,6 +67,7 @@ interface Mail {
 interface Options extends WorldChecks {
   readonly mayFail?: boolean;
   readonly timeLimit?: TimeLimit;
+  readonly runner?: CheckRunner;
 }
 
 const DRAWS = 200;
@@ -107,14 +109,19 @@ export function entityAbstraction(
   });
   return {
     ...system,
+    machinesCheckedBy: (runner, scenario) => entityAbstraction(name, all, { ...options, runner }).machineOf(scenario),
     leftOutOfExploration({ entity }) {
       const own = invariantNames(entities[entity] as Entity);
       const ofOthers = all.flatMap((other) => {
-        const why = entities.includes(other) ? `another --seed may choose "${other.name}"` : ONLY_SIM;
-        return invariantNames(other).flatMap((name) => (own.includes(name) ? [] : { name, why }));
+        const why = entities.includes(other) ? `another --seed may choose "${other.name}"` : undefined;
+        return invariantNames(other).flatMap((name) => (own.includes(name) ? [] : skippedCheck(name, why)));
       });
-      const ofAll = [...new Set(namesIn(...CHECK_KINDS.map((kind) => options[kind])))];
-      return [...ofOthers, ...ofAll.flatMap((name) => (own.includes(name) ? [] : { name, why: ONLY_SIM }))];
+      const ofAll = [...new Set(namesIn(options.always, options.eventually, options.atEnd))];
+      return [
+        ...ofOthers,
+        ...ofAll.map((name) => skippedCheck(name)),
+        ...namesIn(options.sometimes).map((name) => beyondBound(name)),
+      ];
     },
   };
 }
@@ -156,7 +163,7 @@ function handle(
   before: EntityRecord,
   { message, caller }: { readonly message: Uint8Array; readonly caller?: string | undefined },
   timer: EntityTimer | undefined,
-  { mayFail = false, timeLimit }: Options,
+  { mayFail = false, timeLimit, runner }: Options,
 ): Handled {
   let record = before;
   const broken = failureBy(() => {
@@ -173,7 +180,7 @@ function handle(
     const mistake = record.failure ?? record.error;
     if (mistake !== '' && readStoredError(mistake) !== 'refused by run' && !isExcused(mistake, mayFail))
       throw new PropertyBroken(SUCCEEDS, mistake);
-    if (record.error === '' && record.state !== null) checkInvariants(entity, before, record, record.now);
+    if (record.error === '' && record.state !== null) checkInvariants(entity, before, record, record.now, runner);
   }, 0);
   // Drop the fields about the last message, so that equal states are explored once.
   const { version, state, timers, timersSet, now, journal } = record;

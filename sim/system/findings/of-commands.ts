@@ -16,5 +16,7 @@ export const OF_COMMANDS = {
   'failures are left out': 'advice',
   'failures count as answers': 'advice',
   'the initial value may differ': 'advice',
+  'a check is not explored': 'untested',
+  'no check is explored': 'untested',
   'a run of a stage is undecided': 'untested',
 } as const satisfies Rules;

@@ -137,13 +137,23 @@ describe('a system in TypeScript, in a folder with a space', () => {
     const json = await wavetank('explore', '--system', file, '--json');
 
     expect([text.exitCode, json.exitCode]).toEqual([3, 3]);
-    expect(text.output).toMatch(/unknown: nothing was checked\nunchecked {2}tokens are low: .*\nremedy/);
+    expect(text.output).toMatch(/unknown: no check is explored.*\nunchecked {2}tokens are low: .*\nremedy/);
     expect(JSON.parse(json.output)).toMatchObject({
       verdict: 'unknown',
       checked: [],
       judge: null,
       notChecked: [{ name: 'tokens are low' }],
     });
+  });
+
+  it('is passed by an exploration that leaves out a check only with --accept', async () => {
+    writeFileSync(join(folder, file), SYSTEM.replace('paceMs', 'assumes: { lastingFaults: true }, paceMs'));
+
+    const plain = await wavetank('explore', '--system', file);
+    const accepting = await wavetank('explore', '--system', file, '--accept', 'a check is not explored');
+
+    expect([plain.exitCode, accepting.exitCode]).toEqual([3, 0]);
+    expect(plain.output).toMatch(/--accept .a check is not explored: assumes.lastingFaults/);
   });
 
   it('is explored, and its counterexample debugged', async () => {

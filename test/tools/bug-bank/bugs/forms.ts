@@ -93,7 +93,7 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'uncalled-check-explored',
       'an exploration holds although a check is never called',
-      edit('sim/explore/explore.ts', ' || checks?.uncalled !== undefined', ''),
+      edit('sim/explore/system-model.ts', '...uncalled.map(', '...uncalled.slice(0, 0).map('),
     ),
     bug(
       'added-checks-never-called',

@@ -95,6 +95,23 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
+  'test/sim/explore/left-out.test.ts': [
+    bug(
+      'skipped-check-holds',
+      'an exploration holds although it has left out a check',
+      edit('sim/explore/system-checks.ts', 'isCheck: true', 'isCheck: false'),
+    ),
+    bug(
+      'misspelt-field-holds',
+      'an exploration holds although a check reads a missing field',
+      edit('sim/explore/system-model.ts', 'inspector?.outcome({}) ?? {}', '{}'),
+    ),
+    bug(
+      'accept-not-explored',
+      'an exploration reports a failure that the system accepts',
+      edit('sim/explore/system-model.ts', 'return name !== undefined;', 'return false;'),
+    ),
+  ],
   'test/runtime-node/exercises/marks-table.test.ts': [
     bug('name-is-formula', "a student's name can be a formula", edit(TABLE, '/^\\p{L}/u.test(text) && ', '')),
     bug(
