@@ -4,8 +4,11 @@
  * An actor with `durable: true` has one record, under its name. One with `durableFields` has a record `{ field: value }` for each
  * field, under `actor.field`; the wrapper lets a field be undefined. A start converts records of the other form in one atomic write.
  * A long list may have further records (`list-layout.ts`).
+ *
+ * Only contents decide what is written, and never the identity of objects. So a copy of a state, as in a recording, gives the same writes.
  */
 
+import { isSameData } from '../data/same-data.js';
 import { entryKey, joinLists, SHORT_LIST, writeList, type Places } from './list-records.js';
 import type { StorageChange, StoredRecord } from './machine.js';
 
@@ -57,11 +60,11 @@ export function writeChanges(
     readonly splitsLists: boolean;
   },
 ): ListPlaces | undefined {
-  if (durable === true) changes.push({ type: 'Put', key: name, value: after });
+  if (durable === true && !isSameData(before, after)) changes.push({ type: 'Put', key: name, value: after });
   let next = lists;
   for (const field of durableFields) {
     const [was, is, key] = [(before as Fields)[field], (after as Fields)[field], `${name}.${field}`];
-    if (Object.is(was, is)) continue;
+    if (isSameData(was, is)) continue;
     const places = lists?.[key] ?? [];
     const wasSplit = places.length > 0;
     const isSplit = Array.isArray(is) && (wasSplit || (splitsLists && is.length > SHORT_LIST));

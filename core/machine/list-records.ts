@@ -3,6 +3,7 @@
  * has an empty list. An entry's key ends in its place: a number that sorts the entries, with gaps for later ones.
  */
 
+import { hashOfData, isSameData } from '../data/same-data.js';
 import type { StorageChange, StoredRecord } from './machine.js';
 
 export type Places = readonly number[];
@@ -79,26 +80,28 @@ export function writeList(
 function keptPlaces(before: readonly unknown[], places: Places, after: readonly unknown[]): number[] {
   const kept = new Array<number>(after.length).fill(0);
   for (let old = 0, at = 0; old < before.length && at < after.length;) {
-    if (Object.is(before[old], after[at])) kept[at++] = places[old++] as number;
+    if (isSameData(before[old], after[at])) kept[at++] = places[old++] as number;
     else [old, at] = nextMatch(before, old, after, at);
   }
   return kept;
 }
 
-/** The nearest positions at which the two lists have the same entry again. */
+/** The nearest positions at which the two lists seem to have the same entry again. The caller compares the entries. */
 function nextMatch(
   before: readonly unknown[],
   old: number,
   after: readonly unknown[],
   at: number,
 ): readonly [number, number] {
-  const [inBefore, inAfter] = [new Map([[before[old], old]]), new Map([[after[at], at]])];
+  const inBefore = new Map([[hashOfData(before[old]), old]]);
+  const inAfter = new Map([[hashOfData(after[at]), at]]);
   for (let i = old + 1, j = at + 1; i < before.length || j < after.length; i += 1, j += 1) {
-    if (i < before.length && !inBefore.has(before[i])) inBefore.set(before[i], i);
-    if (j < after.length && !inAfter.has(after[j])) inAfter.set(after[j], j);
-    if (before.length - i === after.length - j && Object.is(before[i], after[j])) return [i, j];
-    if (i < before.length && inAfter.has(before[i])) return [i, inAfter.get(before[i]) as number];
-    if (j < after.length && inBefore.has(after[j])) return [inBefore.get(after[j]) as number, j];
+    if (before.length - i === after.length - j && isSameData(before[i], after[j])) return [i, j];
+    const [was, is] = [hashOfData(before[i]), hashOfData(after[j])];
+    if (i < before.length && !inBefore.has(was)) inBefore.set(was, i);
+    if (j < after.length && !inAfter.has(is)) inAfter.set(is, j);
+    if (i < before.length && inAfter.has(was)) return [i, inAfter.get(was) as number];
+    if (j < after.length && inBefore.has(is)) return [inBefore.get(is) as number, j];
   }
   return [before.length, after.length];
 }

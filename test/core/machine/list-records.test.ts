@@ -73,7 +73,7 @@ it('a restart finds each list as it was, and no other record stays', () => {
 it.each<[string, Edit, number]>([
   ['push', ({ log }) => log.push({}), 1],
   ['shift', ({ log }) => log.shift(), 1],
-  ['unshift', ({ log }) => log.unshift({}), 1],
+  ['unshift', ({ log }) => log.unshift({ length: log.length }), 1],
   ['a change at both ends', ({ log }) => (log[1] = log[498] = {}), 4],
   ['a removal in the middle', ({ log }) => log.splice(200, 1), 1],
   ['a move to the front', ({ log }) => log.unshift(log.pop()), 2],
@@ -113,4 +113,32 @@ it.each<[string, (inner: Machine<unknown, unknown, unknown, unknown, unknown>) =
   expect([...disk]).toEqual([['keeper.log', { log: numbers(30) }]]);
   wrapped.edit(({ log }) => log.push(30));
   expect([...disk]).toEqual([['keeper.log', { log: numbers(31) }]]);
+});
+
+it('a list is written alike whether its entries are shared objects or copies', () => {
+  const shared = [{ type: 'NoOp' }, { type: 'Put' }, { type: 'Drop' }];
+  const picks = fc.array(fc.nat(2), { maxLength: 30, size: 'max' });
+  fc.assert(
+    fc.property(picks, picks, (before, after) => {
+      const diskOf = (entryOf: (pick: number) => unknown) => {
+        const disk = new Map<string, unknown>();
+        const node = start(disk);
+        for (const each of [before, after]) node.edit((state) => (state.log = each.map(entryOf)));
+        return disk;
+      };
+
+      expect(diskOf((pick) => ({ ...shared[pick] }))).toEqual(diskOf((pick) => shared[pick]));
+    }),
+  );
+});
+
+it('copies of the entries cost no writes when the head of a list is dropped', () => {
+  const node = start(new Map());
+  const entries = (from: number) =>
+    numbers(40)
+      .slice(from)
+      .map((index) => ({ index }));
+  node.edit((state) => (state.log = entries(0)));
+
+  expect(node.edit((state) => (state.log = entries(3)))).toBe(3);
 });

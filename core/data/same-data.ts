@@ -1,0 +1,42 @@
+/** Compares data by its contents, so that a copy counts as its original. The order of fields and entries counts, as it does in storage. */
+
+import { equalBytes } from '../collections/equal-bytes.js';
+import { isDate } from './date.js';
+import { mixBytes, mixText } from './digest.js';
+
+/** Beyond this depth, only the same object is equal. So a value may contain itself. */
+const DEEPEST = 500;
+
+/** An instance of a class equals only itself. Parts that the two values share cost nothing. */
+export function isSameData(a: unknown, b: unknown, depth: number = 0): boolean {
+  if (Object.is(a, b)) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  if (depth > DEEPEST || Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
+  if (a instanceof Uint8Array) return equalBytes(a, b as Uint8Array);
+  const [ofA, ofB] = [partsOf(a), partsOf(b)];
+  if (ofA === undefined || ofA.length !== ofB?.length) return false;
+  // Lists mostly change at their end.
+  for (let i = ofA.length - 1; i >= 0; i -= 1) if (!isSameData(ofA[i], ofB[i], depth + 1)) return false;
+  return true;
+}
+
+/** A hash looks no deeper, which also ends a value that contains itself. */
+const HASHED_LEVELS = 8;
+
+/** Values for which `isSameData` holds have the same hash. */
+export function hashOfData(value: unknown, levels: number = HASHED_LEVELS, hash: number = 0): number {
+  if (typeof value !== 'object' || value === null) return mixText(hash, String(value));
+  if (value instanceof Uint8Array) return mixBytes(hash, value);
+  const parts = levels === 0 ? [] : (partsOf(value) ?? []);
+  return parts.reduce<number>((sum, part) => hashOfData(part, levels - 1, sum), hash);
+}
+
+/** Undefined for an instance of a class. */
+function partsOf(value: object): readonly unknown[] | undefined {
+  if (Array.isArray(value)) return value;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype === Object.prototype || prototype === null) return [Object.keys(value), Object.values(value)];
+  if (value instanceof Map) return [[...value.keys()], [...value.values()]];
+  if (value instanceof Set) return [...value];
+  return isDate(value) ? [value.getTime()] : undefined;
+}
