@@ -41,8 +41,8 @@ export interface Assumptions {
   readonly majorityProgresses?: boolean;
   /**
    * The faults of one node or link that the system survives while they last: true for all, or a list. Leaders must then settle, a
-   * sick node must be no worse than a dead one, the healthy nodes must answer, and each `eventually` must hold. After a `spike` of
-   * load, the earlier rate of successes must return. By default all are tried, and a breach gives a warning. With false, none is tried.
+   * sick node must be no worse than a dead one, and the healthy nodes must answer. After a `spike` of load, the earlier rate of
+   * successes must return. By default all are tried, and a breach of these laws makes the verdict `unknown`. With false, none is tried.
    */
   readonly lastingFaults?: boolean | readonly LastingFault[];
   /** How the disks of a minority of the nodes may come back after a crash. Default `kept`. */

@@ -124,6 +124,14 @@ export function withoutLasting<Whole extends { readonly calm: { readonly lasting
   return lasting === undefined ? scenario : { ...scenario, calm };
 }
 
+/** The twin of a scenario with a lasting fault: the same node is down instead. */
+export function withNodeDown<Whole extends { readonly calm: { readonly lasting?: LastingSettings } }>(
+  scenario: Whole,
+): Whole {
+  const { calm } = scenario;
+  return { ...scenario, calm: { ...calm, lasting: { ...calm.lasting, condition: { type: 'down' } } } };
+}
+
 /** A condition that has begun in a run. */
 export interface LastingRecord {
   readonly condition: LastingCondition;

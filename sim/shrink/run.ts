@@ -3,7 +3,7 @@
  * of steps. Any other failure is shrunk by removing faults and operations.
  */
 
-import { withoutLasting } from '../scenario/lasting.js';
+import { withNodeDown, withoutLasting } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { withCurrentFaults } from '../scenario/stored-faults.js';
 import { watchRun, type WatchedRun } from '../story/watch.js';
@@ -86,6 +86,12 @@ function shrinkFailing<Settings, S, M, Q, A, D>(
   failure: Found,
   options: ShrinkOptions<Settings>,
 ): Shrunk<Settings> | undefined {
+  if (failure.isOfTwin === true) {
+    // Only the twin's own run has the steps that lead to the failure.
+    const twin = withNodeDown(given);
+    const own = failureOf(system, twin);
+    if (own?.property === failure.property) return shrinkFailing(system, twin, own, options);
+  }
   const pinned = failure.lasting === undefined ? withoutLasting(given) : given;
   const hasSchedules = system.rules?.hasSchedules === true;
   let size = sizeOf(pinned, failure);

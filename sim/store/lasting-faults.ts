@@ -48,7 +48,7 @@ export function lastingHooksOf(
 ): LastingHooks {
   const { partitions, node: settings } = scenario.settings;
   return {
-    demands: 'fail',
+    laws: 'promised',
     promisesAnswers: () => true,
     groups: Array.from({ length: partitions + 1 }, (_, group) => group).slice(settings.meta ? 0 : 1),
     clients,

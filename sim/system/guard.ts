@@ -13,6 +13,7 @@
 
 import { ImpossibleState } from '../../core/machine/assert.js';
 import type { Boot, HostEffect, HostEvent, Machine, Step, Turn } from '../../core/machine/machine.js';
+import { finding, type Finding } from './findings/finding.js';
 import { fingerprint } from './fingerprint.js';
 import { inWords, thrownInWords } from '../world/authored.js';
 import type { Carrier } from '../world/encoding.js';
@@ -57,8 +58,7 @@ export interface GuardSettings {
 }
 
 export interface Guard {
-  /** Warnings about variables outside the machine's state. */
-  readonly warnings: ReadonlySet<string>;
+  readonly findings: readonly Finding[];
   /** Wraps the machine of `make()` so that its errors fail the run. */
   watch<S, M, Q, A, D>(node: number, make: () => Machine<S, M, Q, A, D>): Machine<S, M, Q, A, D>;
   /** Makes `repeatSteps` look for state in these variables too. Call it before the first step. */
@@ -69,20 +69,20 @@ export interface Guard {
 
 export function createGuard(settings: GuardSettings): Guard {
   const repeats: (() => void)[] = [];
-  const warnings = new Set<string>();
+  const findings: Finding[] = [];
   let variableCheck: VariableCheck | undefined;
   return {
-    warnings,
+    findings,
     watch(node, make) {
-      return watchMachine(settings, node, make(), make, repeats, () => variableCheck);
+      return watchMachine(settings, node, make(), make, { repeats, findings }, () => variableCheck);
     },
     watchVariables(variables) {
       if (settings.checksPurity) variableCheck = new VariableCheck(variables);
     },
     repeatSteps() {
-      const { problem, warning } = variableCheck?.judge() ?? {};
+      const { problem, doubt } = variableCheck?.judge() ?? {};
       if (problem !== undefined) throw new PropertyBroken(IMPURE, problem);
-      if (warning !== undefined) warnings.add(warning);
+      if (doubt !== undefined) findings.push(finding('a variable outside the state changes', doubt));
       for (const repeat of repeats) repeat();
     },
   };
@@ -93,7 +93,7 @@ function watchMachine<S, M, Q, A, D>(
   node: number,
   machine: Machine<S, M, Q, A, D>,
   make: () => Machine<S, M, Q, A, D>,
-  repeats: (() => void)[],
+  { repeats, findings }: { readonly repeats: (() => void)[]; readonly findings: Finding[] },
   variableCheck: () => VariableCheck | undefined,
 ): Machine<S, M, Q, A, D> {
   type Taken = Step<S, HostEffect<M, A, D>>;
@@ -132,7 +132,10 @@ function watchMachine<S, M, Q, A, D>(
     ) {
       const outcome = fingerprint([taken.state, taken.effects]);
       const place = where();
-      const repeat = (): void => takeAgain(place, make, given, take, outcome);
+      const repeat = (): void => {
+        if (takeAgain(place, make, given, take, outcome) === 'only with the same objects')
+          findings.push(finding('a step compares objects by identity', BY_IDENTITY));
+      };
       repeat();
       if (repeats.length < REPEATED_AT_END) repeats.push(repeat);
     }
@@ -207,14 +210,20 @@ function bendsOnce<Event>(turn: Turn<Event>): Turn<Event> {
   };
 }
 
-/** Repeats a step with a fresh machine and copies of its arguments. The step must not change the copies, and must give the same outcome. */
+const BY_IDENTITY =
+  "a step gives another result for a copy of its state, as after `state.phase === IDLE` with an object. So a real node's recording may not replay. Compare a field instead";
+
+/**
+ * Repeats a step with a fresh machine and copies of its arguments. The step must not change the copies, and must give the same outcome.
+ * A copy of a constant is not that constant, so the step may need the arguments themselves for that.
+ */
 function takeAgain<Machine, Given extends readonly unknown[]>(
   where: string,
   make: () => Machine,
   given: Given,
   take: (on: Machine, given: Given) => { readonly state: unknown; readonly effects: unknown },
   outcome: number,
-): void {
+): 'the same' | 'only with the same objects' {
   const copy = thawedCopy(given) as Given;
   const before = fingerprint(copy);
   const again = attempt(
@@ -224,7 +233,17 @@ function takeAgain<Machine, Given extends readonly unknown[]>(
   if (fingerprint(copy) !== before) {
     throw new PropertyBroken(IMPURE, `${where}: it changes its arguments in place. ${NEW_STATE}`);
   }
-  if (fingerprint([again.state, again.effects]) === outcome) return;
+  if (fingerprint([again.state, again.effects]) === outcome) return 'the same';
+  // A step that depends on a variable may give its first outcome again by chance, but then does not alternate.
+  const givesOutcome = (from: Given): boolean => {
+    const { state, effects } = attempt(
+      () => where,
+      () => take(make(), from),
+    );
+    return fingerprint([state, effects]) === outcome;
+  };
+  if ([given, given, copy, copy].every((from) => givesOutcome(from) === (from === given)))
+    return 'only with the same objects';
   throw new PropertyBroken(
     IMPURE,
     `${where}: another machine gives something else for the same arguments, ${inWords(again)}. So the step depends on ` +

@@ -66,9 +66,9 @@ export interface RunHooks<State, Message, Request, Answer, Stored> {
 
 /** What `lasting-phase.ts` needs of a system. */
 export interface LastingHooks {
-  /** What a breach of a law does. */
-  readonly demands: 'fail' | 'warn' | 'none';
-  /** Whether the system promises answers of a healthy majority under the present condition, whatever `demands` says. */
+  /** Whether the definition promises the laws. With `none`, it has no leader, and only the law of a spike is measured. */
+  readonly laws: 'promised' | 'unstated' | 'none';
+  /** Whether the system promises answers of a healthy majority under the present condition, whatever `laws` says. */
   promisesAnswers(): boolean;
   /** The groups that have a leader. */
   readonly groups: readonly number[];

@@ -8,7 +8,8 @@
  *
  * A spike has its own steps (`spike.ts`) after the first, and the run ends with them.
  *
- * Invariants hold throughout. Any other demand fails a run only if the system has promised it. Otherwise it gives a warning.
+ * The author's checks hold throughout. One of our laws fails a run only if the system has promised it. If the definition does not
+ * say, a broken law leaves the run untested.
  */
 
 import { present } from '../../core/machine/assert.js';
@@ -18,6 +19,7 @@ import { hasMajorities, isInGroup } from '../faults/node-groups.js';
 import {
   describeLasting,
   isFault,
+  withNodeDown,
   type Spike,
   type LastingRecord,
   type LastingSettings,
@@ -26,7 +28,9 @@ import type { Scenario } from '../scenario/scenario.js';
 import { OF_NODES } from '../scenario/wording.js';
 import { AUTHORED } from '../world/authored.js';
 import { callAt, healedNodes, nodeOf, nodesInUse, type Failure, type World } from '../world/state.js';
-import { acceptedAs, firstUnaccepted } from './accept.js';
+import { firstUnaccepted } from './accept.js';
+import type { Unmet } from './check-runner.js';
+import { finding, type Finding } from './findings/finding.js';
 import type { LastingHooks, RunHooks } from './hooks.js';
 import {
   breachOfNoWorse,
@@ -51,28 +55,30 @@ export interface PhaseSetup<S, M, Q, A, D> {
   readonly own: LastingHooks;
   readonly context: ToolContext;
   readonly leads: (state: S, group: number) => boolean;
-  /** Runs this scenario until it has its measurement. Absent in that run itself. */
+  /** Runs this scenario for its measurement. Absent in that run itself. */
   readonly runTwin: ((twin: Scenario) => Measured) | undefined;
 }
 
-/** What a run has found out under its condition, so far. */
+/** What a twin run has found out. */
 export interface Measured {
   readonly service: Service | undefined;
-  readonly spike: SpikeResult | undefined;
   readonly failure: Failure | undefined;
 }
 
 interface Breach {
   readonly name: string;
   readonly words: string;
-  readonly isPromised: boolean;
 }
+
+type Law = typeof LEADERS_SETTLE | typeof NO_WORSE | typeof READY | typeof RATE_RETURNS;
 
 const MS = 1_000;
 /** The phase looks at the nodes this often in its measured time. */
 const LOOKS = 20;
-/** To give only a warning, the phase waits for this many times its measured time, and not for the whole time limit. */
-const WARNING_WAITS = 2;
+/** For answers that nobody has promised, the phase waits for this many times its measured time, and not for the whole time limit. */
+const UNPROMISED_WAITS = 2;
+const SAY_WHAT_IS_PROMISED =
+  "List the lasting faults that it survives, as in `assumes: { lastingFaults: ['down'] }`, or write `lastingFaults: false`";
 
 export class LastingPhase<S, M, Q, A, D> {
   stage: 'ahead' | 'on' | 'over' = 'ahead';
@@ -82,9 +88,8 @@ export class LastingPhase<S, M, Q, A, D> {
   service: Service | undefined;
   /** Set at the end of a spike, which is the end of the run. */
   spike: SpikeResult | undefined;
-  readonly #warnings = new Set<string>();
+  readonly #findings: Finding[] = [];
   readonly #judged = new Set<string>();
-  #awaitsSpike = false;
 
   constructor(readonly setup: PhaseSetup<S, M, Q, A, D>) {
     const { atMs, limitMs } = setup.scenario.calm;
@@ -94,7 +99,7 @@ export class LastingPhase<S, M, Q, A, D> {
   /** Call it when the run is complete. Returns whether the run goes on with this phase. */
   takesOver(): boolean {
     if (this.stage !== 'ahead') return false;
-    const { scenario, settings, world, own, runTwin } = this.setup;
+    const { scenario, settings, world, own } = this.setup;
     const isWhole = nodesInUse(world).every(({ calm, state }) => calm && state !== undefined);
     // The phase must not use up the events of a run that has passed.
     const hasBudget = 4 * world.events < scenario.budgets.maxEvents;
@@ -102,9 +107,7 @@ export class LastingPhase<S, M, Q, A, D> {
     const hasMajority = scenario.nodes >= 3 || !isFault(settings.condition);
     const mayBegin =
       isWhole && hasMajority && hasBudget && world.hasRecoveringNode?.() !== true && own.isValidSoFar();
-    const isAside = settings.condition.type === 'spike' && own.demands !== 'fail' && runTwin !== undefined;
-    this.stage = mayBegin && !isAside ? 'on' : 'over';
-    this.#awaitsSpike = mayBegin && isAside;
+    this.stage = mayBegin ? 'on' : 'over';
     if (this.stage === 'over') return false;
     this.limitUs = Infinity;
     own.suspend();
@@ -112,14 +115,25 @@ export class LastingPhase<S, M, Q, A, D> {
     return true;
   }
 
-  /** Undefined if the phase has nothing to say. It may make a whole twin run, so no time limit of a few steps may surround it. */
+  /**
+   * Call it before the run is judged. The code of the clients may expect only a few of them. Unless the author has asked for the
+   * spike, such an exception says nothing about the system.
+   */
+  excuseClients(): void {
+    const { world, own } = this.setup;
+    const { failure, lasting } = world;
+    if (failure?.property !== AUTHORED || lasting?.condition.type !== 'spike' || own.laws === 'promised') return;
+    const text = `no spike of load could be tried, because ${failure.detail}\nLet that code take any number of clients, or leave 'spike' out. ${SAY_WHAT_IS_PROMISED}`;
+    this.#findings.push(finding('the clients cannot make a spike', text));
+    this.spike = { type: 'Unjudged' };
+    world.failure = undefined;
+  }
+
+  /** Undefined if the phase has nothing to say. */
   outcome(): Outcome | undefined {
-    const { scenario, world, runTwin } = this.setup;
-    if (this.#awaitsSpike && runTwin !== undefined) this.#warnOfSpike(runTwin(scenario));
-    this.#awaitsSpike = false;
-    if (world.lasting === undefined && this.#warnings.size === 0) return undefined;
+    if (this.setup.world.lasting === undefined) return undefined;
     return {
-      warnings: [...this.#warnings],
+      findings: this.#findings,
       judged: Object.fromEntries([...this.#judged].map((name) => [name, 1])),
     };
   }
@@ -142,28 +156,15 @@ export class LastingPhase<S, M, Q, A, D> {
   }
 
   #runSpike(spike: Spike): void {
-    const { settings, world, own, runTwin } = this.setup;
+    const { settings, world, own } = this.setup;
     const clients = present(own.clients(), () => 'a spike begins in a system without clients');
     runSpike({ world, settings, spike, clients, isSuccess: own.isSuccess }, (result) => {
       this.spike = result;
-      if (runTwin === undefined || result.type === 'Unjudged') return;
-      this.#judged.add(RATE_RETURNS);
-      if (result.type === 'Lost')
-        this.#passes([{ name: RATE_RETURNS, words: result.words, isPromised: true }]);
+      if (result.type === 'Unjudged') return;
+      // Successes may end for a good reason, such as a stock that runs out. Without a promise, only a growing queue counts.
+      const isLost = result.type === 'Lost' && (own.laws === 'promised' || result.isQueueGrowing);
+      this.#passes(this.#judge(RATE_RETURNS, isLost ? result.words : undefined));
     });
-  }
-
-  /**
-   * A system that has not promised to survive a spike gets it in a twin run, so nothing in it can fail this run. Its successes may
-   * end for a good reason, such as a stock that runs out. So a lost rate gives a warning only if a queue still grows.
-   */
-  #warnOfSpike({ spike, failure }: Measured): void {
-    const isLost = spike?.type === 'Lost' && spike.isQueueGrowing;
-    const broken = isLost ? stalledBy(RATE_RETURNS, '', 0) : failure;
-    // The code of the clients may expect only a few of them.
-    if (broken === undefined || broken.property === AUTHORED) return;
-    if (acceptedAs(this.setup.context.accept, broken) === undefined)
-      this.#warnings.add(warningOfSpike(broken.property));
   }
 
   #measure(then: () => void): void {
@@ -171,7 +172,7 @@ export class LastingPhase<S, M, Q, A, D> {
     const { measureMs, thinkMs } = settings;
     const fromUs = world.nowUs;
     const ids = nodesInUse(world).map(({ id }) => id);
-    const hasLaws = own.demands !== 'none' && settings.condition.type !== 'load';
+    const hasLaws = own.laws !== 'none' && settings.condition.type !== 'load';
     const leaders = new LeaderChanges();
     const seeLeaders = (node: NodeId): void => {
       const { state } = nodeOf(world, node);
@@ -197,51 +198,57 @@ export class LastingPhase<S, M, Q, A, D> {
       world.onStep = onStep;
       const service = serviceOf(own.clients()?.history ?? [], fromUs, own.isSuccess);
       this.service = service;
-      if (runTwin === undefined) return;
-      const isPromised = own.demands === 'fail';
-      const law = (name: string, words: string | undefined): readonly Breach[] => {
-        if (isPromised) this.#judged.add(name);
-        return words === undefined ? [] : [{ name, words, isPromised }];
-      };
+      if (runTwin === undefined) return then();
       const ofLaws = (): readonly Breach[] => [
         ...(own.groups.length > 0
-          ? law(LEADERS_SETTLE, leaders.breach(measureMs, own.groups.length > 1))
+          ? this.#judge(LEADERS_SETTLE, leaders.breach(measureMs, own.groups.length > 1))
           : []),
         ...(own.whyUnready === undefined
           ? []
-          : law(READY, readiness.breach(ids.length, this.#record().nodes))),
-        ...(thinkMs === undefined ? [] : law(NO_WORSE, this.#compareWithTwin(service))),
+          : this.#judge(READY, readiness.breach(ids.length, this.#record().nodes))),
+        ...(thinkMs === undefined ? [] : this.#judge(NO_WORSE, this.#compareWithTwin(service))),
       ];
-      const ofChecks = (unmet?.() ?? []).map(({ name, words }) => ({
-        name,
-        words: `it does not stay true under load${words === undefined ? '' : `: ${words}`}`,
-        isPromised: isPromised || settings.condition.type === 'load',
-      }));
-      if (this.#passes([...(hasLaws ? ofLaws() : []), ...ofChecks])) then();
+      const ofChecks = (unmet?.() ?? []).map((each) => this.#breachOf(each, 'it does not stay true under load'));
+      const breaches = [...(hasLaws ? ofLaws() : []), ...ofChecks];
+      if (world.failure === undefined && this.#passes(breaches)) then();
     });
   }
 
+  /** A failure of the twin becomes that of this run. */
   #compareWithTwin(service: Service): string | undefined {
-    const { scenario, settings, runTwin } = this.setup;
+    const { scenario, settings, world, context, runTwin } = this.setup;
     if (settings.condition.type === 'down') return undefined;
-    const lasting = { ...settings, condition: { type: 'down' } } as const;
-    return breachOfNoWorse(
-      service,
-      settings.slackMs,
-      () => runTwin?.({ ...scenario, calm: { ...scenario.calm, lasting } }).service,
-    );
+    return breachOfNoWorse(service, settings.slackMs, () => {
+      const twin = runTwin?.(withNodeDown(scenario));
+      if (twin?.failure === undefined) return twin?.service;
+      const { property, place, isStall } = twin.failure;
+      const detail = `in the same run with node ${this.#record().nodes[0]} down, which was made for comparison: ${twin.failure.detail}`;
+      world.failure = {
+        property,
+        detail,
+        atUs: world.nowUs,
+        isOfTwin: true,
+        ...(place !== undefined && { place }),
+        ...(isStall && { isStall }),
+      };
+      context.listener?.explain({ detail, isOfUser: true, words: () => detail });
+      return undefined;
+    });
   }
 
   #awaitRecovery(then: () => void): void {
-    const { scenario, settings, world, hooks, own } = this.setup;
-    if (settings.condition.type === 'load') return then();
-    const isPromised = own.demands === 'fail';
+    const { scenario, settings, world, hooks, own, runTwin } = this.setup;
+    // The system need not have promised anything about the condition of a twin.
+    if (settings.condition.type === 'load' || runTwin === undefined) return then();
     const healed = healedNodes(world).map(({ id }) => id);
     const hasMajority =
       world.groups === undefined ? 2 * healed.length > scenario.nodes : hasMajorities(world.groups, healed);
-    const promisesAnswers = isPromised || (own.promisesAnswers() && hasMajority);
-    const wantsAnswers = promisesAnswers || own.demands === 'warn';
+    const promisesAnswers = own.laws === 'promised' || (own.promisesAnswers() && hasMajority);
+    const wantsAnswers = promisesAnswers || own.laws === 'unstated';
     if (!wantsAnswers && own.awaits !== true) return then();
+    const { limitMs } = scenario.calm;
+    const answerMs = promisesAnswers ? limitMs : Math.min(limitMs, UNPROMISED_WAITS * settings.measureMs);
+    const answersByUs = world.nowUs + answerMs * MS;
     let hasAsked = !wantsAnswers;
     let unmet: ReturnType<NonNullable<LastingHooks['watch']>> | undefined;
     const isDone = (): boolean => {
@@ -249,27 +256,20 @@ export class LastingPhase<S, M, Q, A, D> {
         hasAsked = true;
         own.clients()?.ask();
       }
-      if (hooks.unfinished() > 0) return false;
+      if (hooks.unfinished() > 0) return world.nowUs >= answersByUs;
       unmet ??= own.watch?.('all', Infinity) ?? (() => []);
       return unmet().length === 0;
     };
-    const { limitMs } = scenario.calm;
-    const waitMs = promisesAnswers ? limitMs : Math.min(limitMs, WARNING_WAITS * settings.measureMs);
-    this.#poll(isDone, waitMs, () => {
-      const late = `${waitMs} ms after the load ended`;
-      if (isPromised && own.clients() !== undefined) this.#judged.add(READY);
-      const breaches = (unmet?.() ?? []).map(({ name, words }) => ({
-        name,
-        words: `it does not hold ${late}${words === undefined ? '' : `: ${words}`}`,
-        isPromised,
-      }));
+    this.#poll(isDone, limitMs, () => {
       const isSilent = wantsAnswers && hooks.unfinished() > 0;
-      const silence = (): Breach => ({
-        name: READY,
-        words: [`clients still wait ${late}`, own.describeWaiting?.() ?? ''].filter(Boolean).join(': '),
-        isPromised: promisesAnswers,
-      });
-      if (this.#passes(isSilent ? [silence()] : breaches)) then();
+      const silence = (): string =>
+        [`clients still wait ${answerMs} ms after the load ended`, own.describeWaiting?.() ?? '']
+          .filter(Boolean)
+          .join(': ');
+      const ofAnswers =
+        own.clients() === undefined ? [] : this.#judge(READY, isSilent ? silence() : undefined, promisesAnswers);
+      const late = `it does not hold ${limitMs} ms after the load ended`;
+      if (this.#passes([...ofAnswers, ...(unmet?.() ?? []).map((each) => this.#breachOf(each, late))])) then();
     });
   }
 
@@ -290,18 +290,39 @@ export class LastingPhase<S, M, Q, A, D> {
     );
   }
 
-  /** Fails the run for a breach of a promise, and warns of the others. Returns whether the run goes on. */
+  /**
+   * Returns the breach of a law that the system has promised. Any other breach becomes a finding.
+   *
+   * @param words describe the breach; undefined if the law holds.
+   */
+  #judge(law: Law, words: string | undefined, isPromised = this.setup.own.laws === 'promised'): readonly Breach[] {
+    if (this.setup.own.laws === 'promised') this.#judged.add(law);
+    if (words === undefined) return [];
+    if (isPromised) return [{ name: law, words }];
+    const text =
+      `"${law}" does not hold: ${this.#during()}${words}.\nThe definition does not say whether the system promises that. ` +
+      `${SAY_WHAT_IS_PROMISED}. With \`lastingFaults: true\`, this run fails and gets a story`;
+    this.#findings.push(finding(law, text));
+    return [];
+  }
+
+  #breachOf({ name, words }: Unmet, what: string): Breach {
+    const { own, settings } = this.setup;
+    const isUnasked = own.laws !== 'promised' && isFault(settings.condition);
+    const remedy = isUnasked ? `.\nThe system may not be meant for this fault. ${SAY_WHAT_IS_PROMISED}` : '';
+    return { name, words: `${what}${words === undefined ? '' : `: ${words}`}${remedy}` };
+  }
+
+  #during(): string {
+    const record = this.#record();
+    return record.condition.type === 'spike' ? '' : `while ${describeLasting(record, OF_NODES)}, `;
+  }
+
+  /** Fails the run if there is a breach. Returns whether the run goes on. */
   #passes(breaches: readonly Breach[]): boolean {
     const { world, context } = this.setup;
-    const record = this.#record();
-    const during = record.condition.type === 'spike' ? '' : `while ${describeLasting(record, OF_NODES)}, `;
-    const failureOf = ({ name, words }: Breach): ReturnType<typeof stalledBy> =>
-      stalledBy(name, during + words, world.nowUs);
-    for (const breach of breaches.filter(({ isPromised }) => !isPromised))
-      if (acceptedAs(context.accept, failureOf(breach)) === undefined)
-        this.#warnings.add(warningOf(breach.name));
-    const promised = breaches.filter(({ isPromised }) => isPromised);
-    const first = firstUnaccepted(context.accept, promised, failureOf);
+    const failureOf = ({ name, words }: Breach): Failure => stalledBy(name, this.#during() + words, world.nowUs);
+    const first = firstUnaccepted(context.accept, breaches, failureOf);
     if (first === undefined) return true;
     world.failure = failureOf(first);
     const { detail } = world.failure;
@@ -324,12 +345,4 @@ export class LastingPhase<S, M, Q, A, D> {
     if (isDone() || forMs === 0) then();
     else this.#after(stepMs, () => this.#poll(isDone, forMs - stepMs, then));
   }
-}
-
-function warningOfSpike(name: string): string {
-  return `a spike of load breaks "${name}". Add 'spike' to \`assumes.lastingFaults\` to see the run, or list only other faults to try no spike`;
-}
-
-function warningOf(name: string): string {
-  return `"${name}" does not hold while a fault lasts. Set \`assumes.lastingFaults\` to true to see the run, or to false to try no such fault`;
 }

@@ -45,7 +45,8 @@ export class VariableCheck {
     if (this.#steps.length < MAX_KEPT_STEPS && this.#steps.push(step) % COMPARE_EVERY === 0) this.#compare();
   }
 
-  judge(): { readonly problem?: string; readonly warning?: string } {
+  /** A `doubt` is about a variable that cannot be reset, so that no step could be taken without its change. */
+  judge(): { readonly problem?: string; readonly doubt?: string } {
     this.#compare();
     const reassigned = this.variables.reassigned();
     const atEnd = [...this.#changed].map((object) => object.saveAgain());
@@ -92,12 +93,12 @@ export class VariableCheck {
   }
 
   /** The first pass backwards shows each step the later values, and the second one the earliest. */
-  #inOtherOrder(reassigned: readonly string[]): { readonly problem?: string; readonly warning?: string } {
+  #inOtherOrder(reassigned: readonly string[]): { readonly problem?: string; readonly doubt?: string } {
     const names = [...reassigned, ...[...this.#changed].map(({ variable }) => variable)];
     const step = [...this.#steps, ...this.#steps].findLast((each) => !each.givesTheSame());
     if (step !== undefined) return { problem: problemOf(step, names) };
     return {
-      warning: `the machine uses ${listed(reassigned)} outside its state, and a run has changed that. ${REMEDY}`,
+      doubt: `the machine uses ${listed(reassigned)} outside its state, and a run has changed that. The simulator cannot reset it, and so cannot tell whether a step depends on it. ${REMEDY}`,
     };
   }
 }

@@ -53,9 +53,8 @@ export function sometimes<State, Stored>(
 /**
  * Makes a liveness property: after the faults have ended, it must become true within the time limit and stay true.
  *
- * @param options `staysForPaces` says for how long, from 0 to 60. With 0, one moment is enough. Without it, 5 are
- * expected, but a property that becomes true again and again gives only a warning. With `underLoad`, it must also
- * become true and stay true while the clients work.
+ * @param options `staysForPaces` says for how long, from 0 to 60. The default is 5, and with 0, one moment is enough. With
+ * `underLoad`, it must also become true and stay true while the clients work.
  * @throws TypeError when an option is wrong.
  */
 export function eventually<State, Stored>(
@@ -81,7 +80,6 @@ export function eventually<State, Stored>(
     holds,
     staysForPaces,
     ...(underLoad && { underLoad }),
-    ...(options.staysForPaces === undefined && { mayRelapse: true }),
   };
 }
 
@@ -173,20 +171,17 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
               Math.ceil((property.staysForPaces ?? 0) * paceUs),
               endUs,
               wakeAt,
-              property.mayRelapse === true,
             ),
           }));
-      const firstStays = staysUntil((scenario.calm.atMs + scenario.calm.limitMs) * 1_000);
-      let stays = firstStays;
+      let stays = staysUntil((scenario.calm.atMs + scenario.calm.limitMs) * 1_000);
       /** Set while a lasting condition has some checks watched. */
       let watched: (() => readonly Unmet[]) | undefined;
       let hasMetLoad = false;
       const watch = (which: 'all' | 'under load', mostUs: number): (() => readonly Unmet[]) => {
         hasMetLoad ||= which === 'under load';
         const open = (which === 'all' ? of('eventually') : marked).map((check) => {
-          const { staysForPaces = 0, mayRelapse } = check.property;
-          const paces = which === 'all' && mayRelapse === true ? 0 : staysForPaces;
-          return { check, stayed: new Stayed(Math.min(mostUs, paces * paceUs)) };
+          const { staysForPaces = 0 } = check.property;
+          return { check, stayed: new Stayed(Math.min(mostUs, staysForPaces * paceUs)) };
         });
         watched = () =>
           open
@@ -322,13 +317,6 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
               ...(invariants.length + ends.length > 0 && { [NO_PROPERTY]: 1 }),
               ...(marked.length > 0 && { [NO_LOAD]: Number(hasMetLoad) }),
             },
-            warnings: [...firstStays, ...stays]
-              .filter(({ staying }) => staying.isExcused)
-              .map(
-                ({ check, staying }) =>
-                  `"${check.name}" became true again and again after the faults, but did not stay true for ${staying.lastsUs / 1_000} ms. ` +
-                  `Give \`eventually\` { staysForPaces: ${DEFAULT_STAYS_FOR_PACES} } to make that a failure, or 0 to allow it`,
-              ),
             judged: runner.judged([...invariants, ...ends]),
           }),
         unmet: (nodes) =>

@@ -74,8 +74,6 @@ export interface Property<State, Stored> {
   readonly staysForPaces?: number;
   /** For an `eventually`: it must also become true and stay true while the clients work. */
   readonly underLoad?: boolean;
-  /** An `eventually` that is true again and again, but never for that long, gives only a warning. */
-  readonly mayRelapse?: boolean;
   /** A `sometimes` that runs of every profile reach. @internal */
   readonly needsNoFault?: boolean;
   /** For an `eventually` that also sees the clients' history. It is called instead of `holds`. */

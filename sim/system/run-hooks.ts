@@ -125,7 +125,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
   };
   return {
     lasting: {
-      demands: demandsLaws(assumes) ? 'fail' : plan.hasLeader ? 'warn' : 'none',
+      laws: demandsLaws(assumes) ? 'promised' : plan.hasLeader ? 'unstated' : 'none',
       promisesAnswers: () =>
         assumes.majorityAnswers === true ||
         (assumes.majorityProgresses === true && world?.lasting?.condition.type === 'down'),
@@ -218,7 +218,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
       const hasJudge = workload?.judge !== undefined && scenario.workload.clients > 0;
       const seen = judged === undefined || judged.unchecked !== undefined ? 0 : answered();
       return addOutcomes(
-        { warnings: [...(guard()?.warnings ?? [])], doubts: limitsSoFar().doubts },
+        { findings: guard()?.findings ?? [], doubts: limitsSoFar().doubts },
         demandsLaws(assumes)
           ? { doubts: { [NO_LASTING]: Number((world?.lasting?.condition.type ?? 'load') !== 'load') } }
           : {},

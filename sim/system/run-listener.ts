@@ -38,7 +38,7 @@ export interface RunSetup<S, M, Q, A, D> {
     ((machine: Machine<S, M, Q, A, D>, node: number, version: number) => Machine<S, M, Q, A, D>) | undefined;
   /** Whether the run ends once its clients are done, even if the nodes have not converged. */
   readonly endsUnsettled?: boolean;
-  /** The run only measures its service under the lasting condition, for another run to compare with. It then ends. */
+  /** The run measures its service under the lasting condition, for another run to compare with. No law is judged in it. */
   readonly isTwin?: boolean;
   /** The report needs the goals that were reached, but no other coverage, and no costs. */
   readonly skipsCounts?: boolean | undefined;

@@ -222,7 +222,7 @@ export interface OpenRun<S, M, Q, A, D> {
   /** Runs everything up to and including `untilUs`, but pauses after `events` events. Returns whether the run is over. */
   advance(untilUs: number, events?: number): boolean;
   /** How well the clients were served under the lasting condition. @internal */
-  measured(): Measured;
+  service(): Measured['service'];
   /** Judges a run that is over. */
   report(): Report;
 }
@@ -349,7 +349,6 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   const isOver = (): boolean =>
     world.nowUs > limitUs() ||
     outOfBudget() ||
-    (setup.isTwin === true && phase?.service !== undefined) ||
     (!lingers() && isComplete() && phase?.takesOver() !== true);
   const advance = (untilUs: number, events = Infinity): boolean => {
     const lastEvent = world.events + events;
@@ -361,6 +360,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     return !isPaused;
   };
   const report = (): Report => {
+    phase?.excuseClients();
     const ended = stallOf(hooks, scenario, world, limitUs(), isComplete, healed, system.accept);
     const stalled = ended !== undefined && world.failure === undefined && !outOfBudget();
     const excuse = outOfBudget()
@@ -411,7 +411,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     hooks,
     advance,
     report,
-    measured: () => ({ service: phase?.service, spike: phase?.spike, failure: world.failure }),
+    service: () => phase?.service,
   };
 }
 
@@ -443,10 +443,11 @@ function measureTwin<Settings, S, M, Q, A, D>(
       machineOf: machineOf ?? formOf(system).shrinking.uncheckedMachineOf?.(twin),
       wrapMachine: failingAtThrow,
     });
-  return runToEnd(begin, formOf(system).running.timeLimit).measured();
+  const run = runToEnd(begin, formOf(system).running.timeLimit);
+  return { service: run.service(), failure: run.report().failure };
 }
 
-/** The machines of a twin have no guard, but their exceptions must end only the twin. */
+/** The machines of a twin have no guard, but their exceptions must still be failures. */
 function failingAtThrow<S, M, Q, A, D>(machine: Machine<S, M, Q, A, D>): Machine<S, M, Q, A, D> {
   return {
     start: (boot) => machine.start(boot),

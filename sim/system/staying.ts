@@ -33,16 +33,12 @@ export class Staying {
   /** The property's result when it was last false. */
   lastVerdict: false | string = false;
   #untilUs: number | undefined;
-  /** The property still relapsed after half of its time, and may do so. */
-  isExcused: boolean = false;
-  #halfTimeUs: number | undefined;
 
   /** @param endUs the end of the fault-free phase. */
   constructor(
     readonly lastsUs: number,
     readonly endUs: number,
     readonly wakeAt: (atUs: number) => void,
-    readonly mayRelapse: boolean,
   ) {}
 
   /** Records a result. Returns whether the property has been true for long enough. */
@@ -52,14 +48,12 @@ export class Staying {
       [this.#untilUs, this.lastVerdict] = [undefined, verdict];
       return false;
     }
-    this.#halfTimeUs ??= (nowUs + this.endUs) / 2;
     if (this.#untilUs === undefined) {
-      this.isExcused ||= this.mayRelapse && this.#relapses > 0 && nowUs >= this.#halfTimeUs;
       // A property that became true late, but never relapsed, need only hold until the end of the run.
       this.#untilUs = Math.min(nowUs + this.lastsUs, this.#relapses === 0 ? this.endUs : Infinity);
       if (this.#untilUs > nowUs) this.wakeAt(this.#untilUs);
     }
-    return this.isExcused || nowUs >= this.#untilUs;
+    return nowUs >= this.#untilUs;
   }
 
   /** Whether the property has become true more than once, but never for long enough. */

@@ -155,6 +155,8 @@ export interface Failure {
   readonly answer?: { readonly node: number; readonly atUs: number };
   /** The run has waited in vain for the `eventually` of this name. @internal */
   readonly isStall?: true;
+  /** It has happened in the run of `withNodeDown`, with which this one was compared. @internal */
+  readonly isOfTwin?: true;
   /** The lasting condition that had begun by then. @internal */
   readonly lasting?: LastingRecord;
 }

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { assert, describe, expect, it } from 'vitest';
 import {
   eventually,
   parseScenario,
@@ -17,6 +17,7 @@ import {
   Readiness,
   READY,
 } from '../../../sim/system/lasting-laws.js';
+import { shrinkRun } from '../../../sim/shrink/run.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import { ECHO, PINGS, quiet, systemOf, TELLER, type AnyActor, type Rest } from '../search/small-systems.js';
 import { deputies, FLAPPING, STRICT, under } from './lasting-systems.js';
@@ -85,19 +86,21 @@ describe('the laws', () => {
     expect(failure?.detail).toMatch(words);
   });
 
-  it.each(breaches)('"%s" only warns any other system: %j', (law, habits, condition) => {
-    const report = run(habits, {}, condition);
+  it.each(breaches)('"%s" leaves any other system untested: %j', (law, habits, condition) => {
+    const { verdict, excuse } = run(habits, {}, condition);
 
-    expect(report.verdict).toBe('valid');
-    expect(report.warnings).toContainEqual(expect.stringContaining(`"${law}" does not hold`));
+    expect(verdict).toBe('unknown');
+    expect(excuse).toMatch(new RegExp(`"${law}" does not hold: while.*lastingFaults: false`, 's'));
   });
 
-  it('give no warning that is accepted, or about a system without a leader', () => {
-    expect(
-      run({ forgives: true }, { accept: { [LEADERS_SETTLE]: 'known', [NO_WORSE]: 'known' } }, FLAPPING)
-        .warnings,
-    ).toBeUndefined();
-    expect(run({ patienceMs: 200 }, { leads: undefined } as never, SLOW).warnings).toBeUndefined();
+  it('may be accepted, and are not measured in a system without a leader', () => {
+    const accept = { [LEADERS_SETTLE]: 'known', [NO_WORSE]: 'known' };
+
+    expect(run({ forgives: true }, { accept }, FLAPPING)).toMatchObject({
+      verdict: 'valid',
+      accepted: { [LEADERS_SETTLE]: 1 },
+    });
+    expect(run({ patienceMs: 200 }, { leads: undefined } as never, SLOW).verdict).toBe('valid');
   });
 
   it('hold `majorityAnswers` to its promise, unless a cut link leaves no healthy majority', () => {
@@ -216,10 +219,87 @@ describe('an eventually', () => {
     ];
 
     expect(run({}, { properties, assumes: STRICT }, { type: 'deaf' }).failure?.property).toBe('all follow');
-    expect(run({}, { properties }, { type: 'deaf' })).toMatchObject({
-      verdict: 'valid',
-      warnings: [expect.stringContaining('"all follow" does not hold while a fault lasts')],
+    expect(run({}, { properties }, { type: 'deaf' }).failure).toMatchObject({
+      property: 'all follow',
+      detail: expect.stringMatching(/3000 ms after the load ended.*lastingFaults: false/s),
     });
+  });
+
+  /** A run in which the check holds at these times after the beginning of the fault. */
+  const holding = (holds: (sinceMs: number) => boolean) =>
+    run(
+      {},
+      {
+        properties: ({ eventually }) => [
+          eventually('p', ({ faults: [fault], nowMs }) => fault === undefined || holds(nowMs - fault.sinceMs)),
+        ],
+      },
+      { type: 'deaf' },
+    );
+
+  it('gets the whole time limit for that', () => {
+    expect(holding((sinceMs) => sinceMs > 3_600).verdict).toBe('valid');
+  });
+
+  it('must then stay true', () => {
+    expect(holding((sinceMs) => sinceMs % 400 < 300).failure?.property).toBe('p');
+  });
+});
+
+describe('the twin with the node down', () => {
+  const isDown = ({ faults }: Seen) => faults.some(({ type }) => type === 'down');
+  const twin = (rest: Rest) => {
+    const system = deputies({ patienceMs: 200 }, { assumes: STRICT, ...rest });
+    return { system, scenario: under(system, SLOW) };
+  };
+
+  it('fails the run if an invariant breaks there, and is the scenario that is shrunk', () => {
+    const { system, scenario } = twin({
+      properties: ({ always }) => [always('none is down', (cluster) => !isDown(cluster))],
+    });
+
+    expect(runSystem(system, scenario).failure).toMatchObject({
+      property: 'none is down',
+      detail: expect.stringContaining('in the same run with node 1 down'),
+    });
+    expect(shrinkRun(system, scenario, { maxRuns: 3 })?.failure.detail).not.toContain('in the same run');
+  });
+
+  it('fails the run if the machine throws there', () => {
+    const { system, scenario } = twin({});
+    const { uncheckedMachineOf } = system as Required<AnySystem>;
+    const throwing: typeof uncheckedMachineOf = (each) => (node, version) => ({
+      ...uncheckedMachineOf(each)(node, version),
+      step: () => assert.fail('only in the twin'),
+    });
+
+    expect(runSystem({ ...system, uncheckedMachineOf: throwing }, scenario).failure).toMatchObject({
+      property: 'the machine throws nothing',
+      isOfTwin: true,
+    });
+  });
+
+  it('fails the run if its history is wrong', () => {
+    let wasDown = false;
+    const wrong = { verdict: 'invalid', failure: { property: 'history', detail: '', atUs: 0 } } as const;
+    const { system, scenario } = twin({
+      properties: ({ always }) => [always('looks', (cluster) => ((wasDown ||= isDown(cluster)), true))],
+      clients: {
+        ask: () => 'serve',
+        workload: { clients: 2, clientTimeoutMs: 400 },
+        judge: () => (wasDown ? wrong : { verdict: 'valid', failure: undefined }),
+      },
+    });
+
+    expect(runSystem(system, scenario).failure).toMatchObject({ property: 'history', isOfTwin: true });
+  });
+
+  it('need not make an `eventually` true while the node is down', () => {
+    const { system, scenario } = twin({
+      properties: ({ eventually }) => [eventually('none is down', (cluster) => !isDown(cluster))],
+    });
+
+    expect(runSystem(system, scenario).failure?.property).toBe(NO_WORSE);
   });
 });
 

@@ -136,18 +136,10 @@ describe('eventually', () => {
   const flaps = (sinceMs: number): boolean => sinceMs % 400 < 300;
 
   it('fails if it is true again and again, but never for five paces', () => {
-    const { failure } = runOf(flaps, { staysForPaces: 5 });
+    const { failure } = runOf(flaps);
 
     expect(failure?.property).toBe('p');
     expect(failure?.detail).toContain('did not stay true for 500 ms');
-  });
-
-  it('only warns of that if it does not say how long it must stay true', () => {
-    expect(runOf(flaps)).toMatchObject({
-      verdict: 'valid',
-      warnings: [expect.stringContaining('did not stay true')],
-    });
-    expect(runOf((sinceMs) => sinceMs < 0).verdict).toBe('invalid');
   });
 
   it.each([0, 2])('can be content with %i paces', (staysForPaces) => {

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { nodeId, type Actor } from '../../../core/index.js';
 import { parseScenario, runSystem, type AnySystem, type Scenario } from '../../../sim/index.js';
 import { withSpike } from '../../../sim/faults/lasting-storms.js';
-import { withoutLasting } from '../../../sim/scenario/lasting.js';
 import { shrinkRun } from '../../../sim/shrink/run.js';
 import { failureText } from '../../../sim/story/report-text.js';
 import { reportFailure } from '../../../sim/story/report.js';
@@ -101,17 +100,28 @@ describe('a spike', () => {
     );
   });
 
-  it('only warns a system that has not promised it, and leaves its run as it was', () => {
-    const system = systemOf(relay(6), PINGS);
+  it('leaves a retry storm untested if the system has promised nothing', () => {
+    const { verdict, excuse } = spike(relay(6), {});
 
-    const { verdict, warnings, hash } = runSystem(system, spiked(system));
-
-    expect(verdict).toBe('valid');
-    expect(warnings).toContainEqual(expect.stringContaining(RATE_RETURNS));
-    expect(hash).toBe(runSystem(system, withoutLasting(spiked(system))).hash);
+    expect(verdict).toBe('unknown');
+    expect(excuse).toMatch(/^"the earlier rate returns" does not hold.*lastingFaults: false/s);
+    expect(spike(relay(6), { accept: { [RATE_RETURNS]: 'It has no budget yet.' } }).verdict).toBe('valid');
   });
 
-  it('cannot fail a system that has not promised it, even if its code throws there', () => {
+  it('fails any system whose invariant breaks in it', () => {
+    const properties: Rest['properties'] = ({ always }) => [
+      always('few are open', ({ up }) =>
+        up.every(({ state }) => Object.keys(state.actors.one.left).length < 10),
+      ),
+    ];
+
+    expect(spike(relay(1), { properties }).failure).toMatchObject({
+      property: 'few are open',
+      lasting: { condition: { type: 'spike' } },
+    });
+  });
+
+  it('fails any system whose code throws in it', () => {
     const frail: AnyActor = {
       initial: { asked: 0 },
       request(own, _request, token, { reply }) {
@@ -120,21 +130,21 @@ describe('a spike', () => {
       },
     };
 
-    expect(spike(frail, {})).toMatchObject({
-      verdict: 'valid',
-      warnings: [expect.stringContaining('a spike of load breaks "the machine throws nothing"')],
+    expect(spike(frail, {}).failure?.detail).toContain('too many');
+  });
+
+  it('is untested if the code of the clients expects only a few, unless the author has asked for it', () => {
+    const clients = { ask: (client: number) => Array(12).fill('ping')[client].trim() };
+
+    expect(spike(relay(1), { clients })).toMatchObject({
+      verdict: 'unknown',
+      excuse: expect.stringMatching(/^no spike of load could be tried, because clients.ask/),
     });
-    expect(spike(frail, PROMISED).failure?.detail).toContain('too many');
+    expect(spike(relay(1), { clients, ...PROMISED }).verdict).toBe('invalid');
   });
 
-  it('gives no warning that is accepted', () => {
-    const { warnings = [] } = spike(relay(6), { accept: { [RATE_RETURNS]: 'It has no budget yet.' } });
-
-    expect(warnings.join()).not.toContain('spike');
-  });
-
-  it('warns only of a growing queue, but a promise also covers an idle system that serves nobody', () => {
-    expect(spike(SHOP, BUYERS).warnings?.join() ?? '').not.toContain(RATE_RETURNS);
+  it('counts only a growing queue, but a promise also covers an idle system that serves nobody', () => {
+    expect(spike(SHOP, BUYERS).verdict).toBe('valid');
     expect(spike(SHOP, { ...BUYERS, ...PROMISED }).failure?.property).toBe(RATE_RETURNS);
   });
 

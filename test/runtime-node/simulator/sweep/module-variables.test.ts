@@ -65,13 +65,21 @@ it('a variable that is assigned again and again fails the run', () => {
   expect(failure?.detail).toContain('the variable `newest`');
 });
 
-it('a counter for debugging gives only a warning', () => {
-  let calls = 0;
+it('a variable that cannot be reset leaves the run untested, unless that is accepted', () => {
+  let first: number | undefined;
+  const sharing = (rest: Rest): AnySystem =>
+    handingOver(
+      (id) => (first ??= id),
+      () => first,
+      rest,
+    );
+  const [plain, accepting] = [{}, { accept: { 'a variable outside the state changes': 'known' } }].map(sharing);
 
-  const { verdict, warnings } = run(handingOver(() => (calls += 1), String));
+  const { verdict, excuse } = run(plain as AnySystem);
 
-  expect(verdict).toBe('valid');
-  expect(warnings?.join()).toContain('the variable `calls`');
+  expect(verdict).toBe('unknown');
+  expect(excuse).toContain('the variable `first`');
+  expect(run(accepting as AnySystem).verdict).toBe('valid');
 });
 
 it('a cache passes, and keeps its contents', () => {

@@ -27,19 +27,19 @@ export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
       edit(SPIKE, 'earlier < ENOUGH || ', ''),
     ),
     bug(
-      'spike-fails-released',
-      'a spike fails a system that has not promised it',
-      edit(PHASE, "own.demands !== 'fail' &&", 'false &&'),
+      'spike-excuses-invariant',
+      'a broken invariant under a spike that nobody asked for fails no run',
+      edit(PHASE, 'failure?.property !== AUTHORED', 'failure === undefined'),
+    ),
+    bug(
+      'few-clients-fail-spike',
+      'a spike fails a system whose clients expect only a few of them',
+      edit('sim/system/run.ts', 'phase?.excuseClients();', ''),
     ),
     bug(
       'sold-out-is-overload',
-      'an idle system gets the warning of overload',
-      edit(PHASE, ' && spike.isQueueGrowing', ''),
-    ),
-    bug(
-      'twin-throws',
-      'an exception in a twin ends the sweep',
-      edit('sim/system/run.ts', 'wrapMachine: failingAtThrow,', ''),
+      'an idle system counts as overloaded',
+      edit(PHASE, 'result.isQueueGrowing', 'true'),
     ),
     bug(
       'lost-client-returns',
@@ -61,9 +61,39 @@ export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
       edit(PHASE, ' && own.isValidSoFar()', ''),
     ),
     bug(
-      'law-fails-released',
+      'twin-throws',
+      'an exception in a twin loses its name',
+      edit('sim/system/run.ts', 'wrapMachine: failingAtThrow,', ''),
+    ),
+    bug(
+      'twin-failure-is-dropped',
+      'a check that breaks in the twin fails no run',
+      edit(PHASE, 'twin?.failure === undefined', 'twin?.failure === undefined || twin.failure.atUs >= 0'),
+    ),
+    bug(
+      'twin-is-not-shrunk',
+      'the story of a failure in the twin is that of the other run',
+      edit('sim/shrink/run.ts', 'failure.isOfTwin === true', 'false'),
+    ),
+    bug(
+      'unstated-law-passes',
+      'a broken law is valid if the definition does not mention it',
+      edit(PHASE, 'this.#findings.push(finding(law, text));', 'void text;'),
+    ),
+    bug(
+      'eventually-waits-briefly',
+      'an `eventually` gets only the short wait for unpromised answers',
+      edit(PHASE, 'this.#poll(isDone, limitMs,', 'this.#poll(isDone, answerMs,'),
+    ),
+    bug(
+      'eventually-holds-for-a-moment',
+      'one true moment is enough while a fault lasts',
+      edit('sim/system/properties.ts', 'mostUs, staysForPaces * paceUs', 'mostUs, 0 * staysForPaces'),
+    ),
+    bug(
+      'law-fails-unpromised',
       'a law fails a system that has not promised it',
-      edit('sim/system/run-hooks.ts', "? 'warn' : 'none'", "? 'fail' : 'none'"),
+      edit('sim/system/run-hooks.ts', "? 'unstated' : 'none'", "? 'promised' : 'none'"),
     ),
     bug(
       'cut-link-has-one-victim',
@@ -93,7 +123,7 @@ export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'twin-keeps-condition',
       'the twin has the same condition',
-      edit(PHASE, "{ ...settings, condition: { type: 'down' } } as const", 'settings'),
+      edit(PHASE, 'withNodeDown(scenario)', 'scenario'),
     ),
     bug(
       'slow-leader-not-asked',
@@ -108,7 +138,7 @@ export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'mark-is-ignored',
       'a marked check is not judged under load',
-      edit(PHASE, "isPromised || settings.condition.type === 'load'", 'isPromised'),
+      edit(PHASE, ', ...ofChecks]', ', ...ofChecks.slice(0, 0)]'),
     ),
   ],
   'test/sim/faults/lasting-storms.test.ts': [

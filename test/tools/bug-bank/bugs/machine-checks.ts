@@ -27,6 +27,23 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/log-promises.ts', 'Math.max(durableWrite, syncedWrite)', 'durableWrite'),
     ),
   ],
+  'test/sim/system/constants.test.ts': [
+    bug(
+      'field-written-by-identity',
+      'a copy of a constant in a durable field is written again',
+      edit('core/machine/actor-records.ts', 'isSameData(was, is)', 'Object.is(was, is)'),
+    ),
+    bug(
+      'actor-written-by-identity',
+      'a durable actor is written although its contents are the same',
+      edit('core/machine/actor-records.ts', ' && !isSameData(before, after)', ''),
+    ),
+    bug(
+      'constant-is-impure',
+      'a comparison with a constant counts as an impurity',
+      edit('sim/system/guard.ts', 'givesOutcome(from) === (from === given)', 'givesOutcome(from)'),
+    ),
+  ],
   'test/sim/replicated/debugger.test.ts': [
     bug(
       'only-size-changes',
@@ -91,6 +108,11 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       'reassignment-ignored',
       'a reassigned variable is not looked at',
       edit('sim/system/module-variables.ts', 'reassigned.length > 0', 'false'),
+    ),
+    bug(
+      'assigned-variable-passes',
+      'a variable that cannot be reset changes no verdict',
+      edit('sim/system/findings/of-machines.ts', "changes': 'untested'", "changes': 'advice'"),
     ),
   ],
   'test/sim/page/failure.test.ts': [

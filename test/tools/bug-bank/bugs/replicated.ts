@@ -435,6 +435,11 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       'a removed entry of a durable list stays on the disk',
       edit('core/machine/list-records.ts', 'places[at] !== place', 'false'),
     ),
+    bug(
+      'entries-matched-by-identity',
+      'a copy of an entry is written again',
+      edit('core/machine/list-records.ts', 'isSameData(before[old], after[at])', 'before[old] === after[at]'),
+    ),
   ],
   'test/sim/replicated/checks.test.ts': [
     bug(
