@@ -76,17 +76,6 @@ export const ARBITRARY: Check = withMethods('an arbitrary of fast-check, such as
 export const DRAWN: Check = (given, name) =>
   typeof given === 'function' ? undefined : ARBITRARY(given, name);
 
-const WARNINGS = Symbol.for('wavetank.warnings');
-
-/** Attaches warnings to a system; spread the result into it. The core cannot print, so a host reads them with `warningsOf`. */
-export function carrying(warnings: readonly string[]): object {
-  return warnings.length === 0 ? {} : { [WARNINGS]: warnings };
-}
-
-export function warningsOf(defined: object): readonly string[] {
-  return (defined as { readonly [WARNINGS]?: readonly string[] })[WARNINGS] ?? [];
-}
-
 export function problemWithTypeName(name: unknown): string | undefined {
   return typeof name === 'string' && ENTITY_NAME.test(name)
     ? undefined

@@ -11,7 +11,7 @@ import { codeIn } from '../../core/replicated/carried.js';
 import { ABORTED, failureIn, perform, type Outcome, type Task } from '../host/effect-executor.js';
 import { saySeldom } from '../support/rate-limited-log.js';
 import { guardOutput } from '../support/terminal.js';
-import { readService } from '../modules/service-file.js';
+import { loadService } from '../modules/service-file.js';
 import { endProcess } from './end-process.js';
 import {
   LAST_WORDS_FD,
@@ -107,7 +107,7 @@ function onExit(code: number): void {
 async function load(): Promise<(task: Task) => readonly Effect[]> {
   closeFilesIn(settings.dataFolder);
   const beats = await startWatchdog();
-  const { system, effects } = await readService(settings.file);
+  const { system, effects } = await loadService(settings.file);
   // Moves our exit listener behind those of the user's file, because ours does not return.
   process.off('exit', onExit).on('exit', onExit);
   const beat = (): void => void Atomics.add(beats, 0, 1);

@@ -123,9 +123,12 @@ function firstFailure(
       });
     if (property === VACUOUS) return failed({ property: ANSWERED, detail, seed });
     if (report.verdict === 'valid') return failed({ property: EXERCISED, detail, seed });
-    untested.push(
-      ...(report.findings ?? [finding('a run of a stage is undecided', `in seed ${seed}, ${detail}`)]),
-    );
+    const { findings = [finding('a run of a stage is undecided', `in seed ${seed}, ${detail}`)] } = report;
+    for (const each of findings) {
+      // A student cannot write `accept`, and a counter for debugging must not hold up a grade.
+      if (each.rule === 'a variable outside the state changes') warn?.(each.text);
+      else untested.push(each);
+    }
     return undefined;
   };
   const tally = tallyOf(system, stage, from);

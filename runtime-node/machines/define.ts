@@ -4,7 +4,6 @@ import { dataCodec } from '../../core/data/codec.js';
 import { fieldsOf } from '../../core/machine/definition-fields.js';
 import { defineSystem as defineForAnyHost, type Definition } from '../../sim/system/define.js';
 import type { System } from '../../sim/system/system.js';
-import { printWarnings } from '../support/definition-warnings.js';
 
 /**
  * Defines a system: your machine with its clients and properties. Messages and records use `dataCodec()`, unless it names other
@@ -13,11 +12,9 @@ import { printWarnings } from '../support/definition-warnings.js';
 export function defineSystem<Settings, State, Message, Request, Answer, Stored, Input = Request>(
   definition: Definition<Settings, State, Message, Request, Answer, Stored, Input>,
 ): System<Settings, State, Message, Request, Answer, Stored> {
-  const system = defineForAnyHost<Settings, State, Message, Request, Answer, Stored, Input>({
+  return defineForAnyHost<Settings, State, Message, Request, Answer, Stored, Input>({
     messageCodec: dataCodec(),
     storedCodec: dataCodec(),
     ...fieldsOf(definition),
   });
-  printWarnings(system);
-  return system;
 }

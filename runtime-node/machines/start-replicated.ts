@@ -16,7 +16,6 @@ import type { ProcessOptions } from './process-options.js';
 import type { MachineServer, MachineServerOptions } from './server.js';
 import { reasonOf } from '../support/reason.js';
 import { StartRefused } from '../support/start-refused.js';
-import { printWarnings } from '../support/definition-warnings.js';
 import { ANY, refuseUnknown, type Known } from '../../core/machine/known-options.js';
 import { hostOptions } from './settings.js';
 
@@ -57,7 +56,6 @@ export async function startOwnNode<State, Command, Reply, Reads, Input>(
     throw new StartRefused('startReplicated takes what defineReplicated gave, and then { dataFolder }');
   if (options.onLeadership !== undefined && typeof options.onLeadership !== 'function')
     throw new StartRefused('onLeadership must be a function that takes { isLeader, term }');
-  printWarnings(system);
   const { node = 1, seeds, clientAddress } = options;
   const { peers = new Map(seeds === undefined ? [[node, options.peerAddress ?? ANY_PORT]] : []) } = options;
   if (!(peers instanceof Map))

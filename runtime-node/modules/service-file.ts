@@ -1,6 +1,5 @@
 /** Loads a user's file, which defines entities or a system. */
 
-import { printWarnings } from '../support/definition-warnings.js';
 import { isEntity, problemWithEntities, type AnyEntity } from '../../core/machine/entity.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { importFile } from './load-module.js';
@@ -18,13 +17,6 @@ export interface Service {
 
 /** @throws Error that says what is wrong with the file. */
 export async function loadService(file: string): Promise<Service> {
-  const service = await readService(file);
-  if (service.system !== undefined) printWarnings(service.system);
-  return service;
-}
-
-/** Like `loadService`, but without warnings, for a process whose parent has printed them. */
-export async function readService(file: string): Promise<Service> {
   const module = await importFile(file, { isNarrow: true });
   const ofEntities = [...new Set(Object.values(module).filter(isSystem))].filter(
     (each) => each.entities ?? codeIn(each),

@@ -1,6 +1,5 @@
 /** `entitySystem`, with the time limit that only Node can give. */
 
-import { printWarnings } from '../support/definition-warnings.js';
 import { fieldsOf } from '../../core/machine/definition-fields.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
 import {
@@ -19,10 +18,8 @@ export function entitySystem(
   entities: readonly (AnyEntity | AnyEffect)[],
   options: EntitySystemOptions = {},
 ): EntitySystem {
-  const system = pureEntitySystem(entities, {
+  return pureEntitySystem(entities, {
     timeLimit: timeLimitOf(SIMULATED_LIMIT_MS),
     ...fieldsOf(options),
   });
-  printWarnings(system);
-  return system;
 }

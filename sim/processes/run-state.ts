@@ -35,8 +35,6 @@ export interface ProcessChecks extends BreadthPlan {
   readonly monitors: readonly (Monitor | undefined)[];
   readonly notes: readonly string[];
   readonly clients?: ClientsPlan | undefined;
-  /** Warnings about the definition. */
-  readonly warnings: readonly string[];
   readonly named?: ChecksByKind | undefined;
   readonly watch: ((env: Environment) => Watcher) | undefined;
   readonly detach: Detach;
@@ -83,7 +81,7 @@ export function openRun(
 ): ProcessRun {
   const { names, paceMs, watch, judge, monitors, clients: plan } = checks;
   const { inspector, accept, listener } = context;
-  const warnings = new Set(checks.warnings);
+  const warnings = new Set<string>();
   const warn = (text: string): void => {
     if (warnings.size < MAX_WARNINGS) warnings.add(text);
   };

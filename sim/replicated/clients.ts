@@ -12,7 +12,7 @@ import { drawCaller, drawCommands, drawnReads, drawRead, SEEDS } from './draw.js
 import { livingCopy } from './living.js';
 import { withoutClocks } from './model.js';
 import { stateAt, type Oracle } from './oracle.js';
-import type { Settings } from './storms.js';
+import { upgradesOf, type Settings } from './storms.js';
 
 /** Each command copies the fields that are no `Map`, and each batch the state. A long run shrinks the batches that would copy more than this. */
 const BATCH_BYTES = 192 << 10;
@@ -37,6 +37,8 @@ export function createRequests(
   const { script, maxBatch, isLong = false, isCrowded = false, resultsAtMs } = settings;
   /** The first client stays one version behind. Its generator gets the last state of its own version. */
   let old = oracle.latest;
+  /** If the run begins before `previous`, the second of three clients stays at that version. */
+  let oldest = old;
 
   /** The client has seen the present answer, so it waits for the commands of others. A long run has no others. */
   function watching(request: ReadRequest): ReadRequest {
@@ -65,7 +67,9 @@ export function createRequests(
       };
     if (oracle.latest.code === old.code) old = oracle.latest;
     else if (old.code.version < (oracle.latest.code.previous?.version ?? 0)) old = oracle.lastOfPrevious();
-    const point = client === 1 && workload.clients > 1 ? old : oracle.latest;
+    if (oracle.latest.code === oldest.code) oldest = oracle.latest;
+    const behind = upgradesOf(settings) > 1 ? [old, oldest] : [old];
+    const point = (client < workload.clients ? behind[client - 1] : undefined) ?? oracle.latest;
     const open = (): OpenState => stateAt(point);
     const { definition, version } = point.code;
     const reads = drawnReads(definition);

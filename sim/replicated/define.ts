@@ -1,6 +1,6 @@
 /** Makes a system of a user's state machine on Wavetank's Raft. `runtime-node/docs/replicated.md` is its guide. */
 
-import { carrying, fieldsOf } from '../../core/machine/definition-fields.js';
+import { fieldsOf } from '../../core/machine/definition-fields.js';
 import type { Clocks } from '../../core/machine/machine.js';
 import { wallMs } from '../../core/machine/units.js';
 import { carryingCode } from '../../core/replicated/carried.js';
@@ -18,7 +18,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import { failureOptionsOf } from '../system/accept.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
-import { warningsOfChecks, withMistakes } from '../system/definition-mistakes.js';
+import { mistakesOfChecks, withMistakes } from '../system/definition-mistakes.js';
 import { formOf } from '../system/form-of.js';
 import { plainSubject } from '../system/plain-subject.js';
 import { SIZED_STORM, type WithSizedStorm } from '../system/storms.js';
@@ -79,8 +79,10 @@ export function defineReplicated<
     untested &&
     `version ${untested.version} of "${code.name}" has no \`commands\`, so the simulator has nothing to send. Give it an arbitrary of fast-check`;
   return {
-    ...withMistakes(replicatedSystem(code, false), { refusal }),
-    ...carrying(warningsOfChecks(`defineReplicated "${code.name}"`, code.definition)),
+    ...withMistakes(replicatedSystem(code, false), {
+      refusal,
+      ...mistakesOfChecks([[`defineReplicated "${code.name}"`, code.definition]]),
+    }),
     definition: inherited,
   } as unknown as Replicated<State, Command, Reply, Reads, Input>;
 }

@@ -7,6 +7,7 @@ import { readValue } from '../../core/data/tagged-json.js';
 import { runCommand, runRead } from '../../core/replicated/code.js';
 import { bytesOf, type OpenState } from '../../core/replicated/contents.js';
 import { warningOfCost, type Cost, type CostKind, type Meter } from '../../core/replicated/costs.js';
+import { finding, type Finding } from '../system/findings/finding.js';
 import { failureBy } from '../world/state.js';
 import type { TestedCode } from './definition.js';
 import { drawnReads, drawRead } from './draw.js';
@@ -23,7 +24,7 @@ const LEAST: Readonly<Record<CostKind, number>> = { entry: 1_024, field: 1_024, 
 type Costs = ReadonlyMap<string, Cost & { readonly place: string }>;
 
 /** @param calls the commands of a run that this version has applied. */
-export function warningsOfGrowth(code: TestedCode, calls: readonly AppliedCommand[]): readonly string[] {
+export function findingsOfGrowth(code: TestedCode, calls: readonly AppliedCommand[]): readonly Finding[] {
   const last = calls.at(-1);
   if (last === undefined || calls.length < LEAST_COMMANDS || bytesOf(last.after) < LEAST.entry) return [];
   const [early, middle, late] = [2, 1, 0].map((halvings) => {
@@ -35,7 +36,7 @@ export function warningsOfGrowth(code: TestedCode, calls: readonly AppliedComman
   return [...late]
     .filter(([, { kind, amount }]) => amount >= LEAST[kind])
     .filter(([key, cost]) => grows(early.get(key), middle.get(key)) && grows(middle.get(key), cost))
-    .map(([, cost]) => warningOfCost(cost, cost.place, 'keeps growing'));
+    .map(([, cost]) => finding('a cost keeps growing', warningOfCost(cost, cost.place, 'keeps growing')));
 }
 
 /** The highest cost of each kind and field. */

@@ -16,6 +16,7 @@ import { CheckRunner } from '../system/check-runner.js';
 import { sizeOfData } from '../system/costs.js';
 import type { LastingHooks } from '../system/hooks.js';
 import type { NarratedStep } from '../system/narration.js';
+import { finding } from '../system/findings/finding.js';
 import { addOutcomes } from '../system/outcome.js';
 import { createRunHooks } from '../system/run-hooks.js';
 import type { ToolContext } from '../system/run-listener.js';
@@ -29,7 +30,7 @@ import { createRequests } from './clients.js';
 import type { TestedCode } from './definition.js';
 import { drawnReads } from './draw.js';
 import { judgeEnding } from './ending.js';
-import { createHistory, versionsOfRun } from './history.js';
+import { checkFrom, versionsOfRun } from './history.js';
 import { MIGRATES, thrownBy } from './model.js';
 import { AGREE, CHANGES, LINEARIZABLE, ONCE, Oracle, WATCHES } from './oracle.js';
 import { createOrders } from './orders.js';
@@ -48,35 +49,23 @@ export function beginReplicated(
 ): RunHooks<ReplicatedState, Message, Request, Answer, Stored> {
   const { settings } = scenario;
   const [first = code] = versionsOfRun(code, settings);
-  const history = createHistory(code, first, () => context.nowUs());
+  const guard = (check: () => void): void => checkFrom(first, code, check);
   const tell = narrator(code, settings, context);
   /** The goals that have held. They count only at the end of the run. */
   const reached: string[] = [];
   const { accept, inspector } = context;
   const runner = new CheckRunner({ accept, inspector, reach: (goal) => void reached.push(goal) });
-  const follow = (call: Applied): void => {
-    history.follow(call);
-    tell(call);
-  };
-  const oracle = new Oracle(
-    code,
-    first,
-    settings.modelledCommands ?? Infinity,
-    follow,
-    runner,
-    settings.finalizedAtMs !== undefined,
-  );
+  const oracle = new Oracle(code, first, settings.modelledCommands ?? Infinity, tell, runner);
   const states = new Map<number, ReplicatedState>();
   let world: World<ReplicatedState, Message, Request, Answer, Stored> | undefined;
   const next = createRequests(scenario, oracle);
   const outside = createOutside(code, {
     seed: scenario.seed,
+    accept,
     isCalm: () => world?.calm === true,
     later: (ms, call) =>
       world &&
-      callAt(world, world.nowUs + Math.ceil((1_000 * ms) / timerScaleOf(settings)), () =>
-        history.guard(call),
-      ),
+      callAt(world, world.nowUs + Math.ceil((1_000 * ms) / timerScaleOf(settings)), () => guard(call)),
     reach: (feature) => context.reach(feature),
     tell,
   });
@@ -85,13 +74,11 @@ export function beginReplicated(
 
   function judge(operations: readonly Operation<unknown, Answer>[]): Judgement {
     for (const operation of operations) {
-      if (history.warning() !== undefined) break;
       const failure = failureBy(
-        () => oracle.judge(operation as Operation<Request, Answer>),
+        () => guard(() => oracle.judge(operation as Operation<Request, Answer>)),
         operation.answeredAt ?? 0,
       );
-      if (failure !== undefined && history.counts(failure))
-        return { verdict: 'invalid', failure, wrongId: operation.id };
+      if (failure !== undefined) return { verdict: 'invalid', failure, wrongId: operation.id };
     }
     return { verdict: 'valid', failure: undefined };
   }
@@ -162,11 +149,11 @@ export function beginReplicated(
       ...hooks.observer,
       started(...seen) {
         hooks.observer.started(...seen);
-        history.guard(() => see(seen[0], seen[2]));
+        guard(() => see(seen[0], seen[2]));
       },
       stepped(...seen) {
         hooks.observer.stepped(...seen);
-        history.guard(() => see(seen[0], seen[3]));
+        guard(() => see(seen[0], seen[3]));
       },
     },
     orders: createOrders(states, (node) => world?.nodes[node - 1]?.disk.durable),
@@ -175,7 +162,6 @@ export function beginReplicated(
       hooks.startClients(opened);
     },
     settled(nodes) {
-      if (history.warning() !== undefined) return true;
       const { roster = [] } =
         [...states.values()].find(({ applied }) => applied === oracle.applied)?.replica ?? {};
       const { now = 0, service } = oracle.replica ?? {};
@@ -205,7 +191,7 @@ export function beginReplicated(
       const atUs = context.nowUs();
       if (isComplete) oracle.judgeGrowth();
       const failure = isComplete
-        ? failureBy(() => history.guard(() => judgeEnding(oracle, outside, atUs)), atUs)
+        ? failureBy(() => guard(() => judgeEnding(oracle, outside, atUs)), atUs)
         : undefined;
       for (const goal of reached) context.reach(goal);
       return failure === undefined ? judgement : { verdict: 'invalid', failure };
@@ -227,13 +213,18 @@ export function beginReplicated(
       addOutcomes(
         { judged: hooks.outcome?.().judged ?? {} },
         { judged: runner.judged(checks) },
+        outside.outcome(),
         {
           judged: Object.fromEntries(oracle.judged),
           ...(!oracle.judged.has(CHANGES) && { remedies: { [CHANGES]: NO_CHANGE, [ONCE]: NO_CHANGE } }),
-          warnings: [
-            ...oracle.warnings,
-            ...[history.warning() ?? []].flat(),
-            ...untried.map((name) => `the read "${name}" is not tried: give \`inputs\` a generator for it`),
+          findings: [
+            ...oracle.findings,
+            ...untried.map((name) =>
+              finding(
+                'a read is not tried',
+                `the read "${name}" is not tried: give \`inputs\` a generator for it`,
+              ),
+            ),
           ],
         },
       ),

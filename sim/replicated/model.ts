@@ -14,6 +14,7 @@ import { thawedCopy } from '../system/freeze.js';
 import { ImpureCall, withoutOutside } from '../system/impurity.js';
 import { showData } from '../system/plain-subject.js';
 import { thrownInWords } from '../world/authored.js';
+import { placeInStack } from '../world/place.js';
 import { PropertyBroken } from '../world/state.js';
 import type { TestedCode } from './definition.js';
 import { livingCopy, whatIsLost } from './living.js';
@@ -23,6 +24,8 @@ export const PURE = 'commands and reads are pure';
 export const SURVIVES = 'the state survives a snapshot';
 export const REPLIES = 'replies are data';
 export const MIGRATES = 'the state can be migrated';
+export const NO_CRASH = 'no command or read crashes';
+export const EVERY_FIELD = 'a migration gives every field';
 
 export type AppliedCommand = Extract<Applied, { type: 'Command' }>;
 
@@ -115,8 +118,7 @@ const OUTSIDE =
 
 /** Takes the model through a call that a node has made, and compares the two. @throws PropertyBroken */
 export function followCall(code: TestedCode, before: OpenState, call: Applied): ModelResult {
-  const what = (): string =>
-    call.type === 'Migration' ? '`migrate`' : `the command ${showData(readValue(call.command), 200)}`;
+  const what = (): string => (call.type === 'Migration' ? '`migrate`' : describeCommand(call));
   const run = (state: OpenState): ModelResult =>
     attempt(what, state, (copy) =>
       call.type === 'Migration'
@@ -138,7 +140,12 @@ export function followCall(code: TestedCode, before: OpenState, call: Applied): 
     return { state: before, text: writeValue(before), done: undefined };
   const [text, done] = [writeValue(openContents(call.after)), doneOf(outcome)];
   const fits = (result: ModelResult): boolean => result.text === text && result.done === done;
-  if (fits(expected)) return expected;
+  if (fits(expected)) {
+    checkNoCrash(what, expected);
+    checkNothingLost(expected.state, () => `after ${what()}, storage changes a value`);
+    if (call.type === 'Migration') checkFields(code, expected.state);
+    return expected;
+  }
 
   const how =
     expected.done === done
@@ -151,7 +158,7 @@ export function followCall(code: TestedCode, before: OpenState, call: Applied): 
       PURE,
       `${what()} gives different results for the same state (${how}). ${OUTSIDE}`,
     );
-  checkNothingLost(before, seen);
+  checkNothingLost(before, () => seen);
   if (fits(run(plainState(call.before))))
     throw new PropertyBroken(
       SURVIVES,
@@ -164,9 +171,33 @@ export function followCall(code: TestedCode, before: OpenState, call: Applied): 
 }
 
 /** @param seen how a node differs from the model. @throws PropertyBroken if the state explains that. */
-export function checkNothingLost(state: OpenState, seen: string): void {
+export function checkNothingLost(state: OpenState, seen: () => string): void {
   const lost = whatIsLost(state);
-  if (lost !== undefined) throw new PropertyBroken(SURVIVES, `${seen}: ${lost}. Store plain data instead`);
+  if (lost !== undefined) throw new PropertyBroken(SURVIVES, `${seen()}: ${lost}. Store plain data instead`);
+}
+
+/** Throwing is the way to refuse. But errors of these classes come from the engine, for a mistake in the code. @throws PropertyBroken */
+export function checkNoCrash(what: () => string, { thrown }: Pick<ModelResult, 'thrown'>): void {
+  if (!(thrown instanceof TypeError || thrown instanceof ReferenceError)) return;
+  const words = thrownInWords(thrown);
+  throw new PropertyBroken(
+    NO_CRASH,
+    `${what()} throws ${words}\nIf that is meant as a refusal, throw an \`Error\` instead`,
+    placeInStack(words),
+  );
+}
+
+function checkFields({ definition, version }: TestedCode, migrated: OpenState): void {
+  for (const [field, value] of Object.entries(definition.initial))
+    if (value !== undefined && !(field in migrated))
+      throw new PropertyBroken(
+        EVERY_FIELD,
+        `after the upgrade to version ${version}, the state lacks "${field}" of \`initial\`: let \`migrate\` add it`,
+      );
+}
+
+export function describeCommand({ command }: AppliedCommand): string {
+  return `the command ${showData(readValue(command), 200)}`;
 }
 
 /** What the command throws by itself on the stored state; undefined if it does not. */

@@ -19,24 +19,25 @@ import type { ReplicatedState } from '../../core/replicated/state.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { CheckRunner } from '../system/check-runner.js';
 import { checksIn, type Check } from '../system/checks.js';
-import { thrownInWords } from '../world/authored.js';
+import type { Finding } from '../system/findings/finding.js';
 import { PropertyBroken } from '../world/state.js';
 import { ACCEPTED, AgendaCheck, ON_TIME } from './agenda-check.js';
 import { checkInvariants, viewOfEnd, viewOfState } from './check-views.js';
 import type { TestedCode } from './definition.js';
 import type { Outside } from './outside.js';
-import { warningsOfGrowth } from './growth.js';
+import { findingsOfGrowth } from './growth.js';
 import { checkLimits, checkRefusal } from './limit-check.js';
-import { livingCopy, whatIsLost } from './living.js';
+import { livingCopy } from './living.js';
 import {
+  checkNoCrash,
   checkNothingLost,
+  describeCommand,
   doneOf,
   followCall,
   plainState,
   readModel,
   thrownBy,
   type AppliedCommand,
-  type ModelResult,
 } from './model.js';
 import { describeOutcome, shown } from './words.js';
 
@@ -65,15 +66,13 @@ function firstPoint(code: TestedCode): Point {
 
 /** The model costs the whole state. So beyond `modelledCommands`, it follows a command when each since has paid for this many bytes. */
 const MODELLED_BYTES = 128;
-/** While the state has something that storage loses. Whether that matters shows only if the model follows the next commands too. */
-const SUSPECT_BYTES = 8_192;
 /** What following a command counts besides the state. */
 const CALL_BYTES = 2_048;
 
 export class Oracle {
   /** By the name of a built-in property: how often it was checked. */
   readonly judged = new Map<string, number>();
-  readonly warnings = new Set<string>();
+  readonly findings: Finding[] = [];
   /** The highest index that any node has applied. */
   applied = 0;
   /** The replica at that index. */
@@ -82,24 +81,19 @@ export class Oracle {
   /** The times that reads have used. */
   readonly readTimes: { readonly atUs: number; readonly now: number }[] = [];
   #paidBytes = 0;
-  #losesSomething = false;
   readonly #points: Point[] = [];
   /** Those of the newest version. */
   readonly #commands: AppliedCommand[] = [];
   readonly #effects = new Map<string, { readonly atUs: number; readonly done: string | undefined }>();
   readonly #summaries = new Map<number, { readonly node: number; readonly summary: string }>();
 
-  /**
-   * @param first the version with which the nodes start.
-   * @param failsAtLimits false for a scenario of an earlier release, which keeps its verdict and gets a warning.
-   */
+  /** @param first the version with which the nodes start. */
   constructor(
     private readonly newest: TestedCode,
     private readonly first: TestedCode,
     private readonly modelledCommands: number,
     private readonly onCall: (call: Applied) => void,
     private readonly runner: CheckRunner = new CheckRunner(),
-    private readonly failsAtLimits: boolean = true,
   ) {}
 
   get latest(): Point {
@@ -167,9 +161,9 @@ export class Oracle {
       checksIn('sometimes', code.definition.sometimes),
       viewOfState(() => (point.model === undefined ? openContents(call.after) : stateAt(point))),
     );
-    if (call.type !== 'Command') return this.#checkFields(code, call);
+    if (call.type !== 'Command') return;
     if (code === this.newest) this.#commands.push(call);
-    this.#atLimit(() => checkLimits(code, call));
+    this.#note(checkLimits(code, call));
     const done = call.after === call.before ? undefined : call.outcome;
     if (digestOf(call.before) !== digestOf(call.after) || (call.asks?.length ?? 0) > 0) this.#count(CHANGES);
     this.agenda.follow(code, call);
@@ -184,24 +178,18 @@ export class Oracle {
     if (done !== undefined) this.#count(ONCE);
   }
 
-  /** @param check gives a warning, if any. @throws PropertyBroken */
-  #atLimit(check: () => string | undefined): void {
-    try {
-      const warning = check();
-      if (warning !== undefined) this.warnings.add(warning);
-    } catch (error) {
-      if (this.failsAtLimits || !(error instanceof PropertyBroken)) throw error;
-      this.warnings.add(error.message);
-    }
+  #note(found: Finding | undefined): void {
+    if (found !== undefined && !this.findings.some(({ text }) => text === found.text))
+      this.findings.push(found);
   }
 
-  /** Warns of the costs that have kept growing. */
+  /** Notes the costs that have kept growing. */
   judgeGrowth(): void {
-    for (const warning of warningsOfGrowth(this.newest, this.#commands)) this.warnings.add(warning);
+    for (const found of findingsOfGrowth(this.newest, this.#commands)) this.#note(found);
   }
 
   #modelAfter(code: TestedCode, call: Applied): OpenState | undefined {
-    this.#paidBytes += this.#losesSomething ? SUSPECT_BYTES : MODELLED_BYTES;
+    this.#paidBytes += MODELLED_BYTES;
     const isDue =
       this.#points.length <= this.modelledCommands || this.#paidBytes >= CALL_BYTES + bytesOf(call.after);
     if (!isDue && call.type === 'Command') {
@@ -209,25 +197,11 @@ export class Oracle {
         return undefined;
       // Only the model can explain a refusal that `apply` has not thrown.
       const refusal = thrownBy(code, call);
-      this.#noteThrown('a command', refusal ?? {});
+      checkNoCrash(() => describeCommand(call), refusal ?? {});
       if (refusal !== undefined) return undefined;
     }
     this.#paidBytes = 0;
-    const result = followCall(code, this.latest.model ?? stateAt(this.latest), call);
-    this.#noteThrown('a command', result);
-    const lost = whatIsLost(result.state);
-    this.#losesSomething = lost !== undefined;
-    if (lost !== undefined) this.warnings.add(`${lost}: store plain data instead`);
-    return result.state;
-  }
-
-  #checkFields({ definition, version }: TestedCode, { after }: Applied): void {
-    const state = openContents(after);
-    for (const [field, value] of Object.entries(definition.initial))
-      if (value !== undefined && !(field in state))
-        this.warnings.add(
-          `after the upgrade to version ${version}, the state lacks "${field}" of \`initial\`: let \`migrate\` add it`,
-        );
+    return followCall(code, this.latest.model ?? stateAt(this.latest), call).state;
   }
 
   #checkOwn(call: AppliedCommand): void {
@@ -256,7 +230,7 @@ export class Oracle {
         LINEARIZABLE,
         `client ${client} got ${describeOutcome(outcome)} for ${shown(input)}, but ${why}`,
       );
-    if (output?.type === 'Refused') this.#atLimit(() => checkRefusal(input, output));
+    if (output?.type === 'Refused') this.#note(checkRefusal(input, output));
     if ('commands' in input && output?.type === 'Batch') {
       if (output.outcomes.length !== input.commands.length)
         throw new PropertyBroken(LINEARIZABLE, `${shown(input)} got ${shown(output)}`);
@@ -315,8 +289,9 @@ export class Oracle {
     const fitsAt = (point: Point): boolean =>
       (used.length === 0 ? [0] : used).some((now) => {
         const result = readModel(point.code, () => stateAt(point), request, now);
-        this.#noteThrown(`the read "${request.read}"`, result);
-        return fits(result.done);
+        if (!fits(result.done)) return false;
+        checkNoCrash(() => `the read ${shown(request)}`, result);
+        return true;
       });
     // No read sees a state between two commands of one step, so the others come first.
     const isSeen = ({ atUs }: Point, i: number): boolean => possible[i - 1]?.atUs !== atUs;
@@ -324,17 +299,9 @@ export class Oracle {
     const stored = possible.find((point) => fitsAt({ ...point, model: undefined }));
     checkNothingLost(
       stored?.model ?? {},
-      `the read "${request.read}" has another answer on the stored state than on ordinary objects`,
+      () => `the read "${request.read}" has another answer on the stored state than on ordinary objects`,
     );
     return false;
-  }
-
-  /** Throwing is the way to refuse. But errors of these classes mostly come from the engine, for a mistake in the code. */
-  #noteThrown(what: string, { thrown }: Pick<ModelResult, 'thrown'>): void {
-    if (thrown instanceof TypeError || thrown instanceof ReferenceError)
-      this.warnings.add(
-        `${what} was refused, perhaps by mistake: ${thrownInWords(thrown).replace(/\s+/g, ' ')}`,
-      );
   }
 
   #count(name: string): void {

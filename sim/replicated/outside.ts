@@ -5,6 +5,9 @@ import type { EffectCall } from '../../core/replicated/agenda.js';
 import { effectsFrom, runningAttempts } from '../../core/replicated/calls.js';
 import type { AttemptReport } from '../../core/replicated/protocol.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
+import type { FailureOptions } from '../system/accept.js';
+import type { Outcome } from '../system/outcome.js';
+import { SharedKeys } from '../system/shared-keys.js';
 import { createFakes } from '../system/fakes.js';
 import { AUTHORED } from '../world/authored.js';
 import type { ReplicatedOutside, TestedCode } from './definition.js';
@@ -12,6 +15,7 @@ import { PURE } from './model.js';
 
 export interface OutsideHost {
   readonly seed: number;
+  readonly accept: FailureOptions['accept'];
   isCalm(): boolean;
   /** In the time of the user's code. */
   later(ms: number, call: () => void): void;
@@ -31,6 +35,7 @@ export interface Outside extends ReplicatedOutside {
   finish(): void;
   /** Makes a whole attempt at once, after the run. */
   attempt(call: EffectCall): AttemptReport['outcome'];
+  outcome(): Outcome;
 }
 
 export function createOutside(code: TestedCode, host: OutsideHost): Outside {
@@ -38,6 +43,7 @@ export function createOutside(code: TestedCode, host: OutsideHost): Outside {
   let isOver = false;
   // All versions talk to one service, so they share the newest fake of each name.
   const effects = new Map(effectsFrom(code).map((effect) => [effect.name, effect]));
+  const keys = new SharedKeys([...effects.values()], host.accept);
   const fakes = createFakes([...effects.values()], {
     seed: host.seed,
     properties: { pure: PURE, succeeds: AUTHORED },
@@ -56,10 +62,10 @@ export function createOutside(code: TestedCode, host: OutsideHost): Outside {
   });
 
   function begin({ to, input, key }: EffectCall, end: (outcome: AttemptReport['outcome']) => void): void {
+    const call = { effect: to, input: utf8Bytes(input), key };
+    keys.see(call);
     fakes.attempt({
-      effect: to,
-      input: utf8Bytes(input),
-      key,
+      ...call,
       end: (outcome) => end(outcome instanceof Uint8Array ? (utf8Text(outcome) as string) : outcome),
     });
   }
@@ -67,6 +73,7 @@ export function createOutside(code: TestedCode, host: OutsideHost): Outside {
   return {
     fake: ({ name }) => fakes.stateOf(name) as never,
     fakeStates: () => [...effects.keys()].map((name) => fakes.stateOf(name)),
+    outcome: () => keys.outcome(),
     follow(before, after, report) {
       if (before?.lead?.calls === after.lead?.calls) return;
       const known = runningAttempts(before?.lead);

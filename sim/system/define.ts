@@ -2,7 +2,6 @@
 
 import { dataCodec } from '../../core/data/codec.js';
 import type { Added } from '../../core/machine/added.js';
-import { carrying } from '../../core/machine/definition-fields.js';
 import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
@@ -23,7 +22,7 @@ import { failureOptionsOf, type FailureOptions } from './accept.js';
 import { problemWithLimits, type CostLimits } from './cost-limits.js';
 import { sizeOfData } from './costs.js';
 import { problemWithList, problemWithSystemFields } from './definition-checks.js';
-import { warningsOfNames, withMistakes } from './definition-mistakes.js';
+import { repeatedNames, withMistakes } from './definition-mistakes.js';
 import { createGuard, NO_COPIES, type Guard } from './guard.js';
 import { guardOutside } from './impurity.js';
 import { problemWithProgress } from './progress.js';
@@ -166,7 +165,6 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   const { properties, dropped } = propertiesOf(definition);
   const checks = properties.filter(Boolean).map(checkOf);
   const hasEventually = checks.some(({ kind }) => kind === 'eventually');
-  const warnings = warningsOfNames(`defineSystem of "${name}"`, checks);
   const underLoad = properties.filter((property) => property.underLoad === true);
   const plan: StormPlan<Settings> = {
     name,
@@ -280,9 +278,11 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
       Object.keys(atMost).map((limit) => ({ name: `atMost.${limit}`, why: 'an exploration has no costs', isCheck: true })),
     ...sizedStorm(plan),
     subject,
-    ...carrying(warnings),
   };
-  return withMistakes(withProperties(system, properties), { uncalled: dropped });
+  return withMistakes(withProperties(system, properties), {
+    uncalled: dropped,
+    findings: repeatedNames(`defineSystem of "${name}"`, checks),
+  });
 }
 
 /** The list of properties, and a description of each that was made but is not in it. @throws TypeError when there is no list. */

@@ -5,6 +5,7 @@
 
 import { CHECKS } from '../../core/machine/definition-fields.js';
 import { CHECK_KINDS, checksIn, type Check, type CheckKind, type NamedChecks } from './checks.js';
+import { finding, type Finding } from './findings/finding.js';
 import { formOf } from './form-of.js';
 import { addOutcomes } from './outcome.js';
 import type { AnySystem } from './system.js';
@@ -17,21 +18,23 @@ export interface Mistakes {
   readonly refusal?: string | undefined;
   /** Describes each check that nothing calls. A run or an exploration that finds no failure is then `unknown`. */
   readonly uncalled?: readonly string[];
+  /** What each run reports about the definition. */
+  readonly findings?: readonly Finding[];
 }
 
 export function withMistakes<Any extends Pick<AnySystem, 'abstraction'>>(
   system: Any,
   mistakes: Mistakes,
 ): Any {
-  const { refusal, uncalled = [] } = mistakes;
-  if (refusal === undefined && uncalled.length === 0) return system;
+  const { refusal, uncalled = [], findings = [] } = mistakes;
+  if (refusal === undefined && uncalled.length + findings.length === 0) return system;
   const { abstraction } = formOf(system).exploring;
   const refuse = (): never => {
     throw new TypeError(refusal);
   };
   const begin: AnySystem['begin'] = (scenario, context) => {
     const hooks = (system as unknown as AnySystem).begin(scenario, context);
-    return { ...hooks, outcome: () => addOutcomes(hooks.outcome?.() ?? {}, { uncalled }) };
+    return { ...hooks, outcome: () => addOutcomes(hooks.outcome?.() ?? {}, { uncalled, findings }) };
   };
   return {
     ...system,
@@ -59,31 +62,44 @@ export function checksAddedTo(system: { readonly name: string }): readonly strin
 
 type CheckFields = { readonly [Field in CheckKind | 'invariants']?: NamedChecks };
 
-/** The warnings about the named checks of a definition. A field that is undefined is often a misspelt import. */
-export function warningsOfChecks(owner: string, definition: CheckFields): readonly string[] {
-  const empty = [...CHECK_KINDS, 'invariants' as const].filter(
-    (field) => Object.hasOwn(definition, field) && definition[field] === undefined,
-  );
-  return [
-    ...empty.map((field) => `${owner}: "${field}" is undefined, so it checks nothing`),
-    ...warningsOfNames(owner, [
-      ...checksIn('always', definition.invariants),
-      ...CHECK_KINDS.flatMap((kind) => checksIn(kind, definition[kind])),
-    ]),
-  ];
+/** The mistakes in the named checks of some definitions, by their owners. A field that is undefined is often a misspelt import. */
+export function mistakesOfChecks(definitions: readonly (readonly [string, CheckFields])[]): Mistakes {
+  return {
+    uncalled: definitions.flatMap(([owner, definition]) =>
+      [...CHECK_KINDS, 'invariants' as const]
+        .filter((field) => Object.hasOwn(definition, field) && definition[field] === undefined)
+        .map(
+          (field) =>
+            `${owner}: "${field}" is undefined, so it checks nothing. To have no checks there, write {}.`,
+        ),
+    ),
+    findings: definitions.flatMap(([owner, definition]) =>
+      repeatedNames(owner, [
+        ...checksIn('always', definition.invariants),
+        ...CHECK_KINDS.flatMap((kind) => checksIn(kind, definition[kind])),
+      ]),
+    ),
+  };
 }
 
-/** A warning for each name that several checks have. A goal and a property may share one, because no report mixes them. */
-export function warningsOfNames(
+/**
+ * A finding for each name that several checks have. A goal and a property may share one, because no report mixes them. Properties
+ * are all judged anyway, but a goal that is reached hides its namesake.
+ */
+export function repeatedNames(
   owner: string,
   checks: readonly Pick<Check, 'kind' | 'name'>[],
-): readonly string[] {
+): readonly Finding[] {
   const isGoal = ({ kind }: Pick<Check, 'kind'>): boolean => kind === 'sometimes';
-  const repeated = checks.filter((check, i) =>
-    checks.slice(0, i).some((other) => other.name === check.name && isGoal(other) === isGoal(check)),
-  );
-  return [...new Set(repeated.map(({ name }) => name))].map(
-    (name) =>
-      `${owner}: several checks have the name "${name}", so reports, goals and \`accept\` cannot tell them apart. Rename one`,
-  );
+  return checks
+    .filter((check, i) =>
+      checks.slice(0, i).some((other) => other.name === check.name && isGoal(other) === isGoal(check)),
+    )
+    .map((check) =>
+      finding(
+        isGoal(check) ? 'goals share a name' : 'checks share a name',
+        `${owner}: several checks have the name "${check.name}", so reports, goals and \`accept\` cannot tell them apart. Rename one`,
+        check.name,
+      ),
+    );
 }

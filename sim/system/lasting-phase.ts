@@ -122,7 +122,8 @@ export class LastingPhase<S, M, Q, A, D> {
   excuseClients(): void {
     const { world, own } = this.setup;
     const { failure, lasting } = world;
-    if (failure?.property !== AUTHORED || lasting?.condition.type !== 'spike' || own.laws === 'promised') return;
+    if (failure?.property !== AUTHORED || lasting?.condition.type !== 'spike' || own.laws === 'promised')
+      return;
     const text = `no spike of load could be tried, because ${failure.detail}\nLet that code take any number of clients, or leave 'spike' out. ${SAY_WHAT_IS_PROMISED}`;
     this.#findings.push(finding('the clients cannot make a spike', text));
     this.spike = { type: 'Unjudged' };
@@ -208,7 +209,9 @@ export class LastingPhase<S, M, Q, A, D> {
           : this.#judge(READY, readiness.breach(ids.length, this.#record().nodes))),
         ...(thinkMs === undefined ? [] : this.#judge(NO_WORSE, this.#compareWithTwin(service))),
       ];
-      const ofChecks = (unmet?.() ?? []).map((each) => this.#breachOf(each, 'it does not stay true under load'));
+      const ofChecks = (unmet?.() ?? []).map((each) =>
+        this.#breachOf(each, 'it does not stay true under load'),
+      );
       const breaches = [...(hasLaws ? ofLaws() : []), ...ofChecks];
       if (world.failure === undefined && this.#passes(breaches)) then();
     });
@@ -267,9 +270,12 @@ export class LastingPhase<S, M, Q, A, D> {
           .filter(Boolean)
           .join(': ');
       const ofAnswers =
-        own.clients() === undefined ? [] : this.#judge(READY, isSilent ? silence() : undefined, promisesAnswers);
+        own.clients() === undefined
+          ? []
+          : this.#judge(READY, isSilent ? silence() : undefined, promisesAnswers);
       const late = `it does not hold ${limitMs} ms after the load ended`;
-      if (this.#passes([...ofAnswers, ...(unmet?.() ?? []).map((each) => this.#breachOf(each, late))])) then();
+      if (this.#passes([...ofAnswers, ...(unmet?.() ?? []).map((each) => this.#breachOf(each, late))]))
+        then();
     });
   }
 
@@ -295,7 +301,11 @@ export class LastingPhase<S, M, Q, A, D> {
    *
    * @param words describe the breach; undefined if the law holds.
    */
-  #judge(law: Law, words: string | undefined, isPromised = this.setup.own.laws === 'promised'): readonly Breach[] {
+  #judge(
+    law: Law,
+    words: string | undefined,
+    isPromised = this.setup.own.laws === 'promised',
+  ): readonly Breach[] {
     if (this.setup.own.laws === 'promised') this.#judged.add(law);
     if (words === undefined) return [];
     if (isPromised) return [{ name: law, words }];
@@ -321,7 +331,8 @@ export class LastingPhase<S, M, Q, A, D> {
   /** Fails the run if there is a breach. Returns whether the run goes on. */
   #passes(breaches: readonly Breach[]): boolean {
     const { world, context } = this.setup;
-    const failureOf = ({ name, words }: Breach): Failure => stalledBy(name, this.#during() + words, world.nowUs);
+    const failureOf = ({ name, words }: Breach): Failure =>
+      stalledBy(name, this.#during() + words, world.nowUs);
     const first = firstUnaccepted(context.accept, breaches, failureOf);
     if (first === undefined) return true;
     world.failure = failureOf(first);

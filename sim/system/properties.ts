@@ -167,11 +167,7 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
           .filter(({ property: { staysForPaces = 0 } }) => staysForPaces > 0)
           .map(({ property, ...check }) => ({
             check,
-            staying: new Staying(
-              Math.ceil((property.staysForPaces ?? 0) * paceUs),
-              endUs,
-              wakeAt,
-            ),
+            staying: new Staying(Math.ceil((property.staysForPaces ?? 0) * paceUs), endUs, wakeAt),
           }));
       let stays = staysUntil((scenario.calm.atMs + scenario.calm.limitMs) * 1_000);
       /** Set while a lasting condition has some checks watched. */

@@ -347,9 +347,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   if (linger !== undefined) callAt(world, lingerUs, () => undefined);
   const lingers = (): boolean => world.events < (linger?.events ?? 0) && world.nowUs < lingerUs;
   const isOver = (): boolean =>
-    world.nowUs > limitUs() ||
-    outOfBudget() ||
-    (!lingers() && isComplete() && phase?.takesOver() !== true);
+    world.nowUs > limitUs() || outOfBudget() || (!lingers() && isComplete() && phase?.takesOver() !== true);
   const advance = (untilUs: number, events = Infinity): boolean => {
     const lastEvent = world.events + events;
     let isPaused = false;

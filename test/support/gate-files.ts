@@ -129,7 +129,7 @@ export const SLOW: readonly string[] = [
   'test/sim/store/entities/callers.test.ts',
   'test/sim/store/entities/cancellations.test.ts',
   'test/sim/store/entities/full-nodes.test.ts',
-  'test/sim/store/entities/key-warnings.test.ts',
+  'test/sim/store/entities/shared-keys.test.ts',
   'test/sim/store/entities/operator.test.ts',
   'test/sim/store/entities/shrinking.test.ts',
   'test/sim/store/large-snapshot.test.ts',

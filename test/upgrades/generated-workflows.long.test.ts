@@ -2,7 +2,6 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type * as Fields from '../../core/machine/definition-fields.js';
 import type * as Entities from '../../core/machine/entity.js';
 import { checkCase, CURRENT, waitsIn } from '../tools/workflow-model/agreement.js';
 import { cases } from '../tools/workflow-model/cases.js';
@@ -118,7 +117,10 @@ test.each([4, 5, 6] as const)(
   TIME,
   async (version) => {
     const { problemWithEntities } = await importRelease<typeof Entities>(version, 'core/machine/entity.js');
-    const { warningsOf } = await importRelease<typeof Fields>(version, 'core/machine/definition-fields.js');
+    const { warningsOf } = await importRelease<{ warningsOf: (defined: object) => readonly string[] }>(
+      version,
+      'core/machine/definition-fields.js',
+    );
     const fake = { initial: {}, receive: () => 0 };
     const pay = { name: 'pay', timeoutMs: 1, idempotencyKey: { from: String }, run: async () => 0, fake };
 

@@ -7,7 +7,7 @@ import type { Watcher } from '../../../sim/processes/watcher.js';
 import { processSystem, type ProcessSystem } from '../../../sim/processes/system.js';
 import { failureOptionsOf, type FailureOptions } from '../../../sim/system/accept.js';
 import { namesIn } from '../../../sim/system/checks.js';
-import { warningsOfChecks } from '../../../sim/system/definition-mistakes.js';
+import { mistakesOfChecks, withMistakes } from '../../../sim/system/definition-mistakes.js';
 import type { Judgement } from '../../../sim/workload/workload.js';
 import { withComparison } from '../comparison/system.js';
 import { databaseOf } from '../databases/database.js';
@@ -89,10 +89,9 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
   const { always, eventually, atEnd, watch, judge, finishWithinMs } = definition as ProcessesDefinition;
   const goals = Array.isArray(sometimes) ? undefined : (sometimes as ProgramChecks);
   const named = { always, eventually, sometimes: goals, atEnd };
-  const warnings = warningsOfChecks(`defineProcesses of "${name}"`, {
-    ...definition,
-    sometimes: goals ?? {},
-  });
+  const mistakes = mistakesOfChecks([
+    [`defineProcesses of "${name}"`, { ...definition, sometimes: goals ?? {} }],
+  ]);
   const problem = problemWith(processes, paceMs, finishWithinMs);
   if (problem !== undefined) throw new TypeError(`defineProcesses of "${name}": ${problem}`);
   const names = Object.keys(processes);
@@ -116,7 +115,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     return database && ((): Server => (server ??= database.serverFor(names[place] ?? '')));
   });
   const prepare = (): void => servers.forEach((server) => server?.());
-  const system = processSystem({
+  const plain = processSystem({
     ...failureOptionsOf(definition),
     databases,
     postgresHosts: postgres,
@@ -157,7 +156,6 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     watch: watch ?? undefined,
     detach: withDetachedCopy,
     judge,
-    warnings,
     surround: (run) => (demandWorkingNode(defineProcesses), surround(run)),
     stopInProgram,
     machine(node, { seed, settings, variant, comparison, host: { eventUs } }, isForStory, traceFormat) {
@@ -203,6 +201,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
       return hostMachine((engine, boot) => engine(bundle, host, boot));
     },
   });
+  const system = withMistakes(plain, mistakes);
   if (clients === undefined) return withSweepHooks(system);
   const outside = programs.flatMap(({ service }, place) => (service?.faults === undefined ? [] : place + 1));
   const compared = withSweepHooks(

@@ -1,27 +1,27 @@
-/** Cancels one in four executions of a workflow, each after a random number of messages, to test the workflow's clean-up code. */
+/**
+ * Cancels one in four executions of a workflow, each after a random number of messages, to test the workflow's clean-up code. A
+ * workflow without such code was probably not written for cancellation, which would break its properties. So unless the author
+ * says otherwise, a workflow is cancelled only after a search has found its clean-up.
+ */
 
 import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import { mixText } from '../../../core/data/digest.js';
 import type { EntityRecord } from '../../../core/entities/record.js';
 import type { Entity, TimeLimit } from '../../../core/machine/entity.js';
 import { parseEntityKey } from '../../../core/operations/entity-command.js';
-import type { WorkflowCode } from '../../../core/workflows/replay.js';
 import { statusOf, type Run } from '../../../core/workflows/run-state.js';
-import { codeOfWorkflow } from '../../../core/workflows/workflow.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { hasCleanUpAhead } from './clean-up.js';
 
 export interface CancelSettings {
   readonly seed: number;
   readonly options: { readonly cancels?: boolean; readonly timeLimit?: TimeLimit };
-  /** Without it, no clean-up is searched. */
-  readonly cleanUps?: CleanUps;
 }
 
-/** The names of the workflows in which the search has found a clean-up. See `trial-cancellations.ts`. */
-export interface CleanUps {
-  readonly found: Set<string>;
-  readonly areCancelled: boolean;
+interface Search {
+  /** Whether runs are cancelled. Undefined until a clean-up is found. */
+  isChosen: boolean | undefined;
+  searches: number;
 }
 
 export const IS_CANCELLED = ': a run is cancelled';
@@ -36,33 +36,21 @@ const SPANS = [2, 4, 8, 8, 64];
 const EARLY_SEARCHES = 16;
 
 /**
- * Whether the simulator cancels executions of this workflow. Undefined if that depends on the search for a
- * clean-up. A workflow without one was probably not written for cancellation, which would break its properties.
- */
-function isCancelled(code: WorkflowCode, cancels: boolean | undefined): boolean | undefined {
-  // The word keeps the seeds of earlier releases. It can only add cancellations.
-  return cancels ?? (/\bfinally\b/.test(String(code.runs[code.version])) || undefined);
-}
-
-/**
  * Returns the function to call for each committed message. @param tell sends a message to a workflow after a short delay. The
  * message may be lost.
  */
 export function createCancellations(
-  { seed, options, cleanUps }: CancelSettings,
+  { seed, options }: CancelSettings,
   tell: (key: string, message: Uint8Array) => void,
   reach: (feature: string) => void,
 ): (entity: Entity, key: string, record: EntityRecord) => void {
   const stream = streamOf(seed, 'cancellations');
-  const types = new Map<Entity, { isChosen: boolean | undefined; searches: number }>();
-  /**
-   * By the key of a workflow: the number of messages that its current execution has handled. Searched versions count apart, so
-   * that they do not move the cancellations of the others.
-   */
-  const ofChosen = new Map<string, number>();
-  const ofSearched = new Map<string, number>();
+  /** For each workflow, by the version of its code. */
+  const searched = new Map<Entity, Map<number, Search>>();
+  /** By the key of a workflow: the number of messages that its current execution has handled. */
+  const counts = new Map<string, number>();
 
-  function isDueAfterMessage(counts: Map<string, number>, key: string): boolean {
+  function isDueAfterMessage(key: string): boolean {
     const count = counts.get(key) ?? 0;
     counts.set(key, count + 1);
     const name = mixText(0, key) >>> 0;
@@ -71,27 +59,21 @@ export function createCancellations(
   }
 
   return (entity, key, { state, envelope, journal = [] }) => {
-    const code = codeOfWorkflow(entity);
-    if (code === undefined || state === null) return;
-    const isFound = cleanUps?.found.has(entity.name) === true;
-    const type = types.get(entity) ?? {
-      isChosen:
-        isCancelled(code, options.cancels) ?? (cleanUps?.areCancelled === false ? undefined : isFound),
-      searches: 0,
-    };
-    types.set(entity, type);
+    if (!entity.isWorkflow || state === null) return;
     const run = decodeOrThrow(dataCodec<Run>(), state, 'its state');
+    const versions = searched.get(entity) ?? new Map<number, Search>();
+    const type = versions.get(run.version ?? 0) ?? { isChosen: options.cancels, searches: 0 };
+    searched.set(entity, versions.set(run.version ?? 0, type));
     const status = statusOf(run);
     const isCommand = envelope?.kind === 'send' && envelope.from === '';
     if (isCommand && (run.isCancelling || status === 'cancelled'))
       reach(entity.name + (type.isChosen === true ? IS_CANCELLED : OPERATOR_CANCELS));
-    const counts = type.isChosen === true ? ofChosen : ofSearched;
     if (status !== 'running') return void counts.delete(key);
-    const isDue = isDueAfterMessage(counts, key);
-    if (type.isChosen === undefined && !isFound && (isDue || type.searches < EARLY_SEARCHES)) {
+    const isDue = isDueAfterMessage(key);
+    if (type.isChosen === undefined && (isDue || type.searches < EARLY_SEARCHES)) {
       type.searches += 1;
       const { id } = parseEntityKey(key);
-      if (hasCleanUpAhead(code, { id, run, journal }, options.timeLimit)) cleanUps?.found.add(entity.name);
+      if (hasCleanUpAhead(entity, { id, run, journal }, options.timeLimit)) type.isChosen = true;
     }
     if (isDue && type.isChosen === true) tell(key, CANCEL);
   };

@@ -1,10 +1,12 @@
 /** Finds out by a call whether a run of a workflow has clean-up steps, in whichever generator they are written. */
 
-import type { TimeLimit } from '../../../core/machine/entity.js';
+import type { Entity, TimeLimit } from '../../../core/machine/entity.js';
 import type { Branch } from '../../../core/workflows/branches.js';
-import { replayed, type WorkflowCode } from '../../../core/workflows/replay.js';
+import { replayed } from '../../../core/workflows/replay.js';
 import type { Run } from '../../../core/workflows/run-state.js';
+import { codeOfWorkflow } from '../../../core/workflows/workflow.js';
 import { isolated } from './handlers.js';
+import { watching, type SeenStep } from './watched-steps.js';
 
 export interface StoredRun {
   readonly id: string;
@@ -13,19 +15,24 @@ export interface StoredRun {
 }
 
 /**
- * Whether the run waits in a `try` whose `finally` block takes a step. This replays a copy of the run, and calls `return` on its
- * generators. That skips `catch` blocks, so only a `finally` block can keep one from ending.
+ * Whether the run waits in a `try` whose `finally` block makes a step. This replays a copy of the run, and calls `return` on its
+ * generators. That skips `catch` blocks, so only a `finally` block can keep one from ending. A step that lacks its `yield*`
+ * counts too.
  */
 export function hasCleanUpAhead(
-  code: WorkflowCode,
+  workflow: Entity,
   { id, run, journal }: StoredRun,
   timeLimit: TimeLimit | undefined,
 ): boolean {
+  const steps: SeenStep[] = [];
+  const code = codeOfWorkflow(watching(workflow, steps, false));
+  if (code === undefined) return false;
   let isFound = false;
   isolated(timeLimit)(() => {
     try {
       const { open } = replayed(code, id, run, journal, undefined).branches;
-      isFound = [...open.values()].some(({ branch }) => takesStepOnReturn(branch));
+      const before = steps.length;
+      isFound = [...open.values()].some(({ branch }) => takesStepOnReturn(branch)) || steps.length > before;
     } catch {
       // Only the copy has thrown. The rules for handlers report an error of the real run.
     }

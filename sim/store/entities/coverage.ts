@@ -9,7 +9,7 @@ export interface EntityCoverage {
   committed(entity: Entity, key: string, before: EntityRecord, record: EntityRecord): void;
   /** For each kind of timer that was set: whether one has fired. */
   timers(): Readonly<Record<string, boolean>>;
-  /** The warnings about kinds of message that never had an effect. See `Outcome.doubts`. */
+  /** The warnings about kinds of message that never had an effect, and about states that only grow. See `Outcome.doubts`. */
   doubts(): Readonly<Record<string, number>>;
 }
 
@@ -17,8 +17,6 @@ export const IDLE = ' changes nothing';
 export const WORKS = ' changes the state';
 export const ANSWERS = ' gives different replies';
 export const FAILS = ' fails';
-export const GROWS = ': the state only grows';
-export const LEVELS = ': the size of the state levels off';
 export const AWAITS_SIGNAL = ': waits for a signal';
 /** The number of messages between two measurements of a state's size. */
 const SIZE_EVERY = 100;
@@ -52,6 +50,8 @@ export function createCoverage(reach: (feature: string) => void): EntityCoverage
   const timers: Record<string, boolean> = {};
   const sizes = new Map<string, { count: number; readonly noted: number[] }>();
   const uses = new Map<string, Use>();
+  /** By the warning about a type: 1 if the size of some state has levelled off. */
+  const growth: Record<string, number> = {};
 
   /** A kind of message that gets different replies is a query, and so is useful without changing the state. */
   function noteUse(kind: string, { reply }: EntityRecord, effect: string): void {
@@ -64,7 +64,7 @@ export function createCoverage(reach: (feature: string) => void): EntityCoverage
     if (use.isUseful) reach(kind + ANSWERS);
   }
 
-  function noteSize({ name }: Entity, key: string, bytes: number): void {
+  function noteSize({ name, maxBytes }: Entity, key: string, bytes: number): void {
     const known = sizes.get(key) ?? { count: 0, noted: [] };
     sizes.set(key, known);
     known.count += 1;
@@ -72,13 +72,16 @@ export function createCoverage(reach: (feature: string) => void): EntityCoverage
     const { noted } = known;
     const gains = noted.slice(1).map((size, i) => size - (noted[i] as number));
     // The threshold keeps a counter that gains digits from counting as growth.
-    reach(`${name}${gains.slice(-SIZES).every((gain) => gain >= SIZE_EVERY / 2) ? GROWS : LEVELS}`);
+    const grows = gains.slice(-SIZES).every((gain) => gain >= SIZE_EVERY / 2);
+    const text = `the state of "${name}" only grows, and its messages fail at ${maxBytes} bytes: remove old parts, or split it over entities`;
+    growth[text] = Math.max(growth[text] ?? 0, Number(!grows));
   }
 
   return {
     timers: () => timers,
-    doubts: () =>
-      Object.fromEntries(
+    doubts: () => ({
+      ...growth,
+      ...Object.fromEntries(
         [...uses]
           .filter(([, { idle, isUseful }]) => isUseful || idle >= IDLE_TIMES)
           .map(([kind, { isUseful }]) => [
@@ -86,6 +89,7 @@ export function createCoverage(reach: (feature: string) => void): EntityCoverage
             Number(isUseful),
           ]),
       ),
+    }),
     committed(entity, key, before, record) {
       const { name } = entity;
       const kindOf = (message: Uint8Array): string => kindOfMessage(entity, message).name;

@@ -38,7 +38,7 @@ const NO_BYTES = new Uint8Array(0);
 export function beginWithoutCluster(
   scenario: EntityScenario,
   context: RunContext,
-  settings: Pick<EntityRuleSettings, 'versions' | 'effects' | 'options' | 'cleanUps'>,
+  settings: Pick<EntityRuleSettings, 'versions' | 'effects' | 'options'>,
 ): Hooks {
   const { seed, calm, workload } = scenario;
   const { versions } = settings;

@@ -42,7 +42,7 @@ const CERTAIN_SHARE = 0.8;
 export function beginOnCluster(
   scenario: EntityScenario,
   context: RunContext,
-  settings: Pick<EntityRuleSettings, 'versions' | 'effects' | 'options' | 'cleanUps'>,
+  settings: Pick<EntityRuleSettings, 'versions' | 'effects' | 'options'>,
 ): RunHooks<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored> {
   const { seed } = scenario;
   const { versions } = settings;

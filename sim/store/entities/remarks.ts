@@ -1,10 +1,10 @@
-/** The remarks after the verdict of a sweep of entities: the coverage points that it never reached, and the states that only grow. */
+/** The remarks after the verdict of a sweep of entities: the coverage points that it never reached. */
 
 import type { Effect } from '../../../core/machine/effect.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import { ATTEMPT } from '../../system/fakes.js';
 import { neverJudged } from './caller-rules.js';
-import { ANSWERS, AWAITS_SIGNAL, FAILS, GROWS, IDLE, LEVELS, WORKS } from './coverage.js';
+import { ANSWERS, AWAITS_SIGNAL, FAILS, IDLE, WORKS } from './coverage.js';
 import { IS_CANCELLED, OPERATOR_CANCELS } from './cancellations.js';
 import { neverPassed } from './deadlines.js';
 import { expectedKinds, type DeclaredKinds } from './expected-kinds.js';
@@ -40,7 +40,6 @@ export function entityRemarks(
     .filter((feature) => feature.endsWith(ANSWERS))
     .map((feature) => feature.slice(0, -ANSWERS.length))
     .filter((kind) => reached[kind + WORKS] === undefined);
-  const growing = entities.filter(({ name }) => name + GROWS in reached && !(name + LEVELS in reached));
   const uncancelled = entities.filter(
     (entity) => entity.isWorkflow && hasFeatures(entity) && !(entity.name + IS_CANCELLED in reached),
   );
@@ -61,10 +60,6 @@ export function entityRemarks(
       namesOf(uncancelled.filter(isOperated)),
     ),
     ...line('replied, but never changed anything', questions),
-    ...growing.map(
-      ({ name, maxBytes }) =>
-        `warning: the state of "${name}" only grows, and its messages fail at ${maxBytes} bytes: remove old parts, or split it over entities`,
-    ),
   ];
 }
 

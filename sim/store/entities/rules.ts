@@ -8,12 +8,13 @@ import { CheckRunner } from '../../system/check-runner.js';
 import type { Check } from '../../system/checks.js';
 import { createFakes, type FakeAttempt, type FakeSurroundings } from '../../system/fakes.js';
 import { withSteps } from '../../system/narration.js';
-import { createCancellations, type CleanUps } from './cancellations.js';
+import { createCancellations } from './cancellations.js';
 import type { Effect } from '../../../core/machine/effect.js';
 import type { TimeLimit } from '../../../core/machine/entity.js';
 import { describeEntityKey, plainEnvelope, type Envelope } from '../../../core/operations/entity-command.js';
 import { addOutcomes, type Outcome } from '../../system/outcome.js';
 import type { ToolContext } from '../../system/run-listener.js';
+import { SharedKeys } from '../../system/shared-keys.js';
 import { LIVENESS } from '../../system/stall.js';
 import type { RunContext, Verdict } from '../../system/system.js';
 import { failureBy, PropertyBroken, type Failure } from '../../world/state.js';
@@ -26,7 +27,6 @@ import { createCoverage } from './coverage.js';
 import { createHandlerRules, type HandlerRules, type HandlerSettings } from './handler-rules.js';
 import { invariantsOf, PURE, showStep, SUCCEEDS } from './handlers.js';
 import { createHistories, STEPS_SHOWN, type Histories } from './histories.js';
-import { createKeyWarnings } from './key-warnings.js';
 import { createLostCalls, type LostCalls } from './lost-calls.js';
 import { createMailRules, sentBy, type MailRules } from './mail-rules.js';
 import { createNarrator } from './narrator.js';
@@ -40,7 +40,6 @@ import { createTimerRules, type TimerRules, type TimerSettings } from './timer-r
 export interface EntityRuleSettings
   extends HandlerSettings, TimerSettings, Pick<FakeSurroundings, 'seed' | 'isCalm' | 'later'> {
   readonly effects: readonly Effect[];
-  readonly cleanUps?: CleanUps;
   readonly actions: readonly OperatorAction[];
   /** Sends an operator's message to a workflow, without delay if `isAtOnce`. It may be lost. */
   readonly tell: (key: string, message: Uint8Array, envelope: Envelope, isAtOnce: boolean) => void;
@@ -96,7 +95,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
   const atEnd = worldChecksIn('atEnd', settings.options.atEnd);
   const ofWorld = [...always, ...eventually, ...atEnd];
   const invariants = (versions.at(-1) ?? []).flatMap(invariantsOf);
-  const { listener } = context as ToolContext;
+  const { accept, listener } = context as ToolContext;
   const runner = new CheckRunner(context);
   const histories = createHistories(versions, speedUp, listener);
   const { codeOf } = histories;
@@ -133,7 +132,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     nowUs: () => context.nowUs(),
     isUnderWay: (from, to) => mail.line(from, to).length > 0,
   });
-  const keys = createKeyWarnings(effects, isDisturbed);
+  const keys = new SharedKeys(effects, accept);
   const coverage = createCoverage((feature) => context.reach(feature));
   /** The newest steps of all entities and fakes. */
   const recent: (Commit | string)[] = [];
@@ -203,7 +202,8 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     },
     awaitedTimer: (untilUs) => (operator.hasGivenUp() ? undefined : timers.awaited(untilUs)),
     attempt(attempt, { key, id, ms }) {
-      keys.attempted(attempt);
+      // After an erasure or a restore, an id is used again with another input.
+      if (!isDisturbed()) keys.see(attempt);
       const ended = laws.attempted(key, id, context.nowUs() + ms * settings.usPerMs);
       return fakes.attempt({
         ...attempt,
@@ -281,8 +281,8 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     outcome: () =>
       addOutcomes(
         { judged: runner.judged([...invariants, ...ofWorld]), doubts: coverage.doubts() },
-        { actions: operator.counts(), doubts: unawaited.doubts(), warnings: laws.warnings() },
-        { warnings: keys.warnings() },
+        { actions: operator.counts(), doubts: unawaited.doubts(), findings: laws.findings() },
+        keys.outcome(),
         isDisturbed()
           ? {
               unjudged: Object.fromEntries(ofWorld.map(({ name }) => [name, 1])),

@@ -15,6 +15,7 @@ import { describeEntityKey, isEntityKey, parseEntityKey } from '../../../core/op
 import { valuesEqual } from '../../../core/partition/value-reference.js';
 import { stepsOfRun } from '../../../core/workflows/run-view.js';
 import { showData } from '../../system/plain-subject.js';
+import { finding, type Finding } from '../../system/findings/finding.js';
 import { PropertyBroken } from '../../world/state.js';
 import type { Commit } from './commits.js';
 import type { Rerun } from './handler-rules.js';
@@ -37,8 +38,8 @@ export interface RunLaws {
   attempted(key: string, id: string, untilUs: number): () => void;
   /** Prepares for a restore. Then `replay` must be called for each commit in the backup. */
   forget(): void;
-  /** The first warning of each kind about the runs of each workflow. */
-  warnings(): readonly string[];
+  /** The first warning of each kind that the runs of each workflow have got. */
+  findings(): readonly Finding[];
   replay(commit: Commit, before: EntityRecord, item: Outgoing | undefined): void;
 }
 
@@ -58,6 +59,12 @@ type CleanUp = 'all' | 'outermost' | 'none';
  * it, and after about 8, 16, 32, … messages.
  */
 const FIRST_WATCHED = 8;
+
+/** The operator's own bug fails runs and cancels children, so the other warnings of a run say nothing about the user's code. */
+const RULES_OF_WARNINGS = [
+  ['changedInput', 'the input of a step changes'],
+  ['usedAgain', 'a finished step is used again'],
+] as const;
 
 export function createRunLaws(around: LawSurroundings): RunLaws {
   const { histories, unawaited } = around;
@@ -82,7 +89,7 @@ export function createRunLaws(around: LawSurroundings): RunLaws {
   /** For each execution of a workflow: the number of messages after which its steps are checked next. */
   const nextWatch = new Map<KnownRun, number>();
 
-  const warnings = new Map<string, string>();
+  const findings = new Map<string, Finding>();
 
   /** The entity whose codec encodes the messages to this target. */
   const codeOf = (to: string): Entity =>
@@ -199,11 +206,12 @@ export function createRunLaws(around: LawSurroundings): RunLaws {
       const { key, record } = commit;
       const change = ledger.committed(commit, before, item);
       const { run, message, hasStopped } = change;
-      for (const [kind, text] of Object.entries(run?.warnings ?? {})) {
+      for (const [kind, rule] of RULES_OF_WARNINGS) {
+        const text = run?.warnings?.[kind];
+        if (text === undefined) continue;
         const { name } = parseEntityKey(key);
-        // The operator's own bug fails runs and cancels children, so those warnings say nothing about the user's code.
-        if (kind !== 'cancelledChild' && kind !== 'notUndone' && !warnings.has(`${name} ${kind}`))
-          warnings.set(`${name} ${kind}`, `in "${name}", ${text}`);
+        if (!findings.has(`${name} ${kind}`))
+          findings.set(`${name} ${kind}`, finding(rule, `in "${name}", ${text}`, name));
       }
       let seen: SeenStep[] | undefined;
       const watch = (withOrigins: boolean = false): readonly SeenStep[] => {
@@ -242,7 +250,7 @@ export function createRunLaws(around: LawSurroundings): RunLaws {
       attempts.set(name, (attempts.get(name) ?? new Set<typeof attempt>()).add(attempt));
       return () => void attempts.get(name)?.delete(attempt);
     },
-    warnings: () => [...warnings.values()],
+    findings: () => [...findings.values()],
     forget() {
       ledger = createRunLedger(isRun);
       for (const each of [waits, attempts, stoppedCalls, told, nextWatch, keyOfStep, stepOfKey]) each.clear();

@@ -21,15 +21,13 @@ import { isReference } from '../../../core/partition/value-reference.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { failureOptionsOf, type FailureOptions } from '../../system/accept.js';
 import { namesIn } from '../../system/checks.js';
-import { warningsOfChecks } from '../../system/definition-mistakes.js';
+import { mistakesOfChecks, withMistakes } from '../../system/definition-mistakes.js';
 import { guardOutside } from '../../system/impurity.js';
-import { runSystem } from '../../system/run.js';
 import type { AnySystem, System } from '../../system/system.js';
 import { nodeOptionsOf } from '../node-options.js';
 import { keyValueSystem } from '../system.js';
 import { keyValueSubject } from '../trace/key-value-subject.js';
 import { entityAbstraction } from './abstraction.js';
-import type { CleanUps } from './cancellations.js';
 import { ENTITIES_FORM, HANDLERS_FORM } from './form.js';
 import { isolated, outermostOnly, showEncoded, spedUp } from './handlers.js';
 import {
@@ -43,7 +41,6 @@ import {
   type EntitySettings,
   type EntityShape,
 } from './scenario.js';
-import { carrying } from '../../../core/machine/definition-fields.js';
 import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
 import type { WorldProperties } from './application.js';
 import { problemWithSystemOptions } from './definition-checks.js';
@@ -54,7 +51,6 @@ import { beginOnCluster } from './on-cluster.js';
 import { entityRemarks } from './remarks.js';
 import { handlerSubject } from './handler-subject.js';
 import { handlerWork, smallerEntities, smallStorms } from './smaller.js';
-import { withTrialCancellations } from './trial-cancellations.js';
 import { handlerMachine } from './without-cluster.js';
 
 /** The result of `entitySystem`: a system for `check`, `runSystem` and `--system`. */
@@ -81,7 +77,7 @@ export interface EntitySystemOptions extends FailureOptions {
   readonly operations?: number;
   /** Whether a handler may throw or exceed its size limit. By default that fails the run. */
   readonly mayFail?: boolean;
-  /** Whether runs of workflows are cancelled. By default, those with a `finally` block are. If it is not in `run` itself, what a cancellation breaks is only a warning. */
+  /** Whether runs of workflows are cancelled. By default, they are once a run has waited in a `try` whose `finally` block makes a step. */
   readonly cancels?: boolean;
   /** Interrupts a handler that does not return. */
   readonly timeLimit?: TimeLimit;
@@ -140,23 +136,8 @@ export function entitySystem(
       entities: { types, effects, timeLimit: isolated(timeLimit) },
     });
   };
-  const beginWith =
-    (cleanUps: CleanUps): EntitySystem['begin'] =>
-    (scenario, context) =>
-      scenario.settings.withoutCluster === true
-        ? (beginWithoutCluster(scenario, context, {
-            versions: deployedIn(scenario),
-            effects,
-            options,
-            cleanUps,
-          }) as never)
-        : beginOnCluster(scenario, context, { versions: versionsOf(scenario), effects, options, cleanUps });
   const system: EntitySystem = {
     ...keyValueSystem(),
-    ...carrying([
-      ...entities.flatMap((entity) => warningsOfChecks(`"${entity.name}"`, entity)),
-      ...warningsOfChecks('entitySystem', options),
-    ]),
     ...failureOptionsOf(options),
     name,
     storm: (seed) => entityStorm(shape, seed),
@@ -218,12 +199,21 @@ export function entitySystem(
     entities,
     effects,
     begin: (scenario, context) =>
-      withTrialCancellations(context, {
-        begin: (cleanUps) => beginWith(cleanUps)(scenario, context),
-        runAgain: (cleanUps) => runSystem({ ...system, begin: beginWith(cleanUps) }, scenario),
-      }),
+      scenario.settings.withoutCluster === true
+        ? (beginWithoutCluster(scenario, context, {
+            versions: deployedIn(scenario),
+            effects,
+            options,
+          }) as never)
+        : beginOnCluster(scenario, context, { versions: versionsOf(scenario), effects, options }),
   };
-  return system;
+  return withMistakes(
+    system,
+    mistakesOfChecks([
+      ...entities.map((entity) => [`"${entity.name}"`, entity] as const),
+      ['entitySystem', options],
+    ]),
+  );
 }
 
 const MAX_OPERATIONS = 10_000;

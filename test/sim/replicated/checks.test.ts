@@ -124,18 +124,44 @@ it.each(['Done', 'Batch'])('a run finds a stale answer of the type %s', (type) =
   expect(failure?.property).toBe('linearizability');
 });
 
+it.each<[string, Partial<typeof base>]>([
+  ['the command', { apply: (state) => (state.last as number[]).push(1) }],
+  [
+    'the read',
+    {
+      reads: { ...base.reads, total: ({ last }: typeof base.initial) => (last as number[]).push(1) } as never,
+    },
+  ],
+])('a TypeError in %s is no refusal', (what, more) => {
+  expect(reportOf(more).failure).toMatchObject({
+    property: 'no command or read crashes',
+    detail: expect.stringMatching(new RegExp(`^${what} .* throws TypeError.*throw an .Error. instead`, 's')),
+  });
+});
+
+it('nor is it in a command that the model does not follow', () => {
+  const system = defineReplicated({
+    ...base,
+    apply: (state) => ((state.total += 1) === 1 ? 1 : (state.last as number[]).push(1)),
+  });
+  const scenario = calm(system);
+  const settings = { ...(scenario.settings as object), modelledCommands: 0 };
+  const workload = { ...scenario.workload, clients: 1, operationsPerClient: 8, untilCalm: false };
+
+  expect(runSystem(system as AnySystem, { ...scenario, settings, workload }).failure?.property).toBe(
+    'no command or read crashes',
+  );
+});
+
 it('a run says what it has not checked', () => {
   const { checked, warnings } = reportOf({
     inputs: {},
-    apply: (state) => (state.last as number[]).push(1),
+    apply: () => JSON.parse(''),
     invariants: { never: () => false },
   });
 
   expect(checked).toMatchObject({ never: false, '`apply` changes the state in place': false });
-  expect(warnings).toEqual([
-    expect.stringContaining('perhaps by mistake: TypeError'),
-    expect.stringContaining('"count" is not tried'),
-  ]);
+  expect(warnings).toEqual([expect.stringContaining('"count" is not tried')]);
 });
 
 it.each([false, true])('a failure shrinks to the commands that it needs (upgrade: %s)', (isUpgrade) => {

@@ -4,10 +4,12 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { defineEffect } from '../../../core/machine/effect.js';
 import { codeIn } from '../../../core/replicated/carried.js';
+import type { CommandContext } from '../../../core/replicated/context.js';
 import { runSystem, shrinkRun, type AnySystem } from '../../../sim/index.js';
 import { defineReplicated, replicatedSystem } from '../../../sim/replicated/define.js';
 import type { TestedCode } from '../../../sim/replicated/definition.js';
 import type { Settings } from '../../../sim/replicated/storms.js';
+import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { defined } from '../../support/defined.js';
 import { runs } from '../../support/tiers.js';
 
@@ -16,15 +18,13 @@ type Command = { type: string; amount?: number };
 const MIGRATES = 'the state can be migrated';
 const WHOLE = 'whole euros are booked';
 const YEAR_MS = 365 * 86_400_000;
-const payWith = (receive: () => number) =>
-  defineEffect({
-    name: 'pay',
-    timeoutMs: 1_000,
-    idempotencyKey: 'perCall',
-    run: () => Promise.resolve(0),
-    fake: { initial: {}, receive },
-  });
-const pay = payWith(() => 0);
+const PAY = {
+  name: 'pay',
+  timeoutMs: 1_000,
+  run: () => Promise.resolve(0),
+  fake: { initial: {}, receive: () => 0 },
+};
+const pay = defineEffect({ ...PAY, idempotencyKey: 'perCall' });
 
 function books(version: number, more: object = {}) {
   const cents = version === 1 ? 100 : 1;
@@ -127,16 +127,41 @@ it.each<[string, AnySystem]>([
     'a state of version 1 that only version 3 checks',
     three({ initial: { cents: 1 }, always: {} }, { always: {} }),
   ],
-  [
-    'an effect of version 1 that the newest fake does not serve',
-    three(
-      { effects: [payWith(() => 1)], commands: fc.constant({ type: 'Order' }) },
-      { migrateCommand: undefined },
-    ),
-  ],
-])('%s only gets a warning', (_, system) => {
-  const { verdict, warnings } = runSystem(system, longRun(system, 2));
+])('%s fails, and the message says how to leave that version out', (_, system) => {
+  expect(runSystem(system, longRun(system, 2)).failure).toMatchObject({
+    property: WHOLE,
+    detail: expect.stringMatching(/began at version 1.*drop it from `previous`/),
+  });
+});
 
-  expect(verdict).toBe('valid');
-  expect(warnings).toEqual([expect.stringContaining(`begins at version 1 breaks "${WHOLE}"`)]);
+it('the command of a client that is two versions old must not break the newest version', () => {
+  const commands = fc.constant({ type: 'Due', amount: 100 });
+  const previous = books(2, { previous: books(1, { commands: fc.constant({ type: 'Old' }) }), commands });
+  const system = books(3, {
+    previous,
+    commands,
+    apply: (state: { cents: number }, { type }: Command) => void (state.cents += type === 'Old' ? 1 : 100),
+  });
+  const calm = chooseProfile(system, 'calm');
+  const storm = defined(
+    SEEDS.map((seed) => calm.storm(seed)).find(({ settings }) => upgradesIn(settings as Settings) === 2),
+  );
+
+  const { failure } = runSystem(system as AnySystem, {
+    ...storm,
+    workload: { ...storm.workload, clients: 3, untilCalm: true },
+  });
+
+  expect(failure?.property).toBe(WHOLE);
+});
+
+it('different calls that share a key fail', () => {
+  const careless = defineEffect({ ...PAY, idempotencyKey: { from: () => 'pay' } });
+  const system = books(2, {
+    effects: [careless],
+    apply: (_: unknown, { type }: Command, { call, now }: CommandContext) =>
+      void (type === 'Pay' && call(careless, now as never, { type: 'Due' } as never)),
+  });
+
+  expect(runSystem(system, longRun(system, 0)).failure?.property).toBe('different calls have different keys');
 });

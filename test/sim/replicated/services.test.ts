@@ -108,7 +108,14 @@ const ignoringKeys = defineEffect({
 
 it.each<[string, Partial<typeof base>]>([
   ['each charge is known', { effects: [ignoringKeys] }],
-  ['timers and results are not refused', { effects: [] }],
+  ['no command or read crashes', { effects: [] }],
+  [
+    'timers and results are not refused',
+    {
+      apply: (state, command, context) =>
+        command.type === 'Due' ? JSON.parse('') : base.apply(state, command, context),
+    },
+  ],
   ['no order stays', { apply: ({ orders }) => void orders.set(1, 1) }],
   ['only ada', { always: { 'only ada': (_, { caller }) => caller?.user !== 'bob' } }],
 ])('a run finds that "%s" is broken', (property, more) => {
@@ -240,7 +247,7 @@ it.each<[string, AnySystem]>([
   for (const run of [calmRun, longRun]) expect(run(system).failure?.detail).toContain(detail);
 });
 
-it('a Buffer that is used only as bytes gets a warning', () => {
+it('a Buffer that is used only as bytes fails too', () => {
   expect(
     calmRun(
       storing(
@@ -248,10 +255,10 @@ it('a Buffer that is used only as bytes gets a warning', () => {
         ({ length }) => length,
       ),
     ),
-  ).toMatchObject({ verdict: 'valid', warnings: [expect.stringContaining('is a Buffer')] });
+  ).toMatchObject({ failure: { detail: expect.stringMatching(/storage changes a value.*is a Buffer/) } });
 });
 
-it('a new field that no `migrate` adds gets a warning', () => {
+it('a new field that no `migrate` adds fails', () => {
   const previous = counting(() => 0);
   const system = defineReplicated({
     ...previous.definition,
@@ -262,5 +269,5 @@ it('a new field that no `migrate` adds gets a warning', () => {
   });
   const seeds = [2, 3, 4, 6].map((seed) => runSystem(system, scenarioOfSeed(system, seed)));
 
-  expect(seeds.flatMap(({ warnings = [] }) => warnings).join()).toContain('lacks "more"');
+  expect(seeds.map(({ failure }) => failure?.detail).join()).toContain('lacks "more"');
 });

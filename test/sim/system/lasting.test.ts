@@ -231,7 +231,10 @@ describe('an eventually', () => {
       {},
       {
         properties: ({ eventually }) => [
-          eventually('p', ({ faults: [fault], nowMs }) => fault === undefined || holds(nowMs - fault.sinceMs)),
+          eventually(
+            'p',
+            ({ faults: [fault], nowMs }) => fault === undefined || holds(nowMs - fault.sinceMs),
+          ),
         ],
       },
       { type: 'deaf' },

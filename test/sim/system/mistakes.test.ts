@@ -210,3 +210,19 @@ describe('entities', () => {
     expect([verdict, judged]).toEqual(['valid', { i: answered, a: answered, e: 1, idle: 0 }]);
   });
 });
+
+it('a kind of check that is undefined leaves a run untested', () => {
+  const entity = defineEntity({ name: 'a', initial: {}, receive: () => undefined, messages: fc.constant(1) });
+  const system = chooseProfile(entitySystem([entity], { always: undefined } as never), 'no-cluster');
+
+  expect(runSystem(system, system.storm(1))).toMatchObject({
+    verdict: 'unknown',
+    excuse: expect.stringContaining('"always" is undefined, so it checks nothing'),
+  });
+});
+
+it('so do two goals of one name, because one hides the other', () => {
+  const properties = () => [true, false].map((holds) => sometimes('goal', () => holds));
+
+  expect(calmRun(machineWith({ properties })).excuse).toContain('several checks have the name "goal"');
+});

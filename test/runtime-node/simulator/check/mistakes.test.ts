@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { defineEntity, defineWorkflow } from '../../../../core/index.js';
-import { warningsOf } from '../../../../core/machine/definition-fields.js';
 import { defineProcesses } from '../../../../runtime-node/processes/index.js';
 import { describeSweep } from '../../../../runtime-node/simulator/sweep/sweep-text.js';
 import { runSweep } from '../../../../runtime-node/simulator/sweep/sweep.js';
@@ -145,7 +144,7 @@ async function sweepOf(define: () => unknown): Promise<{ result: Result; text: s
     const details = report.failures.map(({ property, detail }) => `broken ${property}: ${detail}`);
     return {
       result: verdictOf(report),
-      text: [...warningsOf(system), ...details, describeSweep(report, () => '')].join('\n'),
+      text: [...details, describeSweep(report, () => '')].join('\n'),
     };
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
@@ -497,7 +496,7 @@ describe('mistakes that only one form allows', () => {
     [
       'a kind is undefined',
       ofService({ always: { fine }, atEnd: undefined }),
-      'valid',
+      'unknown',
       '"atEnd" is undefined',
     ],
     [

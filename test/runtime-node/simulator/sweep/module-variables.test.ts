@@ -73,7 +73,9 @@ it('a variable that cannot be reset leaves the run untested, unless that is acce
       () => first,
       rest,
     );
-  const [plain, accepting] = [{}, { accept: { 'a variable outside the state changes': 'known' } }].map(sharing);
+  const [plain, accepting] = [{}, { accept: { 'a variable outside the state changes': 'known' } }].map(
+    sharing,
+  );
 
   const { verdict, excuse } = run(plain as AnySystem);
 

@@ -43,12 +43,33 @@ function* catching(flow: Flow) {
   }
 }
 
-it.each<Code>([calling, (flow) => tidy(flow), tidy.bind(undefined)])(
-  'a clean-up in a generator that `run` calls is tested, and the scenario keeps its hash (%#)',
+it.each<Code>([tidy, calling, (flow) => tidy(flow), tidy.bind(undefined)])(
+  'a clean-up is tested wherever it is written (%#)',
   (run) => {
-    expect(runOf(run)).toEqual({ hash: runOf(run, { cancels: false }).hash, isCancelled: true });
+    expect(runOf(run).isCancelled).toBe(true);
   },
 );
+
+it('a clean-up that lacks its `yield*` is tested too', () => {
+  function* forgetful(flow: Flow) {
+    try {
+      yield* work(flow);
+    } finally {
+      void flow.sleep(1);
+    }
+  }
+
+  expect(runOf(forgetful).isCancelled).toBe(true);
+});
+
+it('the word "finally" is no clean-up', () => {
+  function* wordy(flow: Flow) {
+    yield* work(flow);
+    return 'finally done';
+  }
+
+  expect(runOf(wordy).isCancelled).toBe(false);
+});
 
 it('a clean-up in a branch is found, also after other steps', () => {
   function* late(flow: Flow) {
@@ -73,23 +94,13 @@ const noRunIs = (unwanted: string) => ({
     [...states({ name: 'w', initial: { status: '' } }).values()].every(({ status }) => status !== unwanted),
 });
 
-it.each(['always', 'eventually'])('an `%s` that only an unasked cancellation breaks is a warning', (kind) => {
+it.each([
+  ['always', 'no-cluster'],
+  ['eventually', 'no-cluster'],
+  ['always', 'calm'],
+])('an `%s` that a cancellation breaks fails (%s), unless `cancels` is false', (kind, profile) => {
   const options = { [kind]: noRunIs('cancelled') };
 
-  const { verdict, warnings } = reportOf(calling, options);
-
-  expect(verdict).toBe('valid');
-  expect(warnings).toEqual([expect.stringMatching(/^"no run is cancelled" is broken .*`cancels: true`/)]);
-  expect(reportOf(calling, { ...options, cancels: true }).failure?.property).toBe('no run is cancelled');
-  expect(reportOf(tidy, options).failure?.property).toBe('no run is cancelled');
-});
-
-it('a property that is broken without cancellations too still fails', () => {
-  expect(reportOf(calling, { eventually: { wrong: () => false } }).failure?.property).toBe('wrong');
-});
-
-it('a scenario on the cluster keeps its hash too', () => {
-  const { hash } = reportOf(calling, { cancels: false }, 'calm');
-
-  expect(reportOf(calling, {}, 'calm')).toMatchObject({ verdict: 'valid', hash });
+  expect(reportOf(calling, options, profile).failure?.property).toBe('no run is cancelled');
+  expect(reportOf(calling, { ...options, cancels: false }, profile).verdict).toBe('valid');
 });

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { defineEffect, defineEntity, defineWorkflow, type Flow } from '../../../../core/index.js';
+import type { AnyEffect } from '../../../../core/machine/effect.js';
 import { entitySystem } from '../../../../sim/arbitraries/index.js';
 import { runSystem } from '../../../../sim/index.js';
 import { neverPassed } from '../../../../sim/store/entities/deadlines.js';
@@ -125,9 +126,11 @@ it('warns of a message that does nothing, also if it creates the entity, but not
   expect(remarksOf([door], { operations: 30 })).toEqual(['replied, but never changed anything: door: Count']);
 });
 
-function sweptWorkflow(run: (flow: Flow, input: number) => Generator) {
+function sweptWorkflow(run: (flow: Flow, input: number) => Generator, effects: AnyEffect[] = [], more = {}) {
   const messages = fc.record({ start: fc.nat(9) });
-  const whole = entitySystem([defineWorkflow({ name: 'w', run, messages })], { operations: 10 });
+  const whole = entitySystem([defineWorkflow({ name: 'w', run, messages, ...more }), ...effects], {
+    operations: 10,
+  });
   const system = chooseProfile(whole, 'no-cluster');
   const storm = system.storm(1);
   return runSystem(system, { ...storm, settings: { ...storm.settings, variety: 1_000 } });
@@ -144,6 +147,47 @@ it('warns of a step that is made and never awaited, with its line', () => {
     expect.stringMatching(/^"w" makes the step "all" and never awaits it.*\n.*remarks\.test\./),
     expect.stringMatching(/^"w" makes the step "sleep" and never awaits it.*\n.*remarks\.test\./),
   ]);
+});
+
+const echo = defineEffect({
+  name: 'echo',
+  timeoutMs: 100,
+  idempotencyKey: 'perCall',
+  run: async (_: number[]) => 0,
+  fake: { initial: {}, receive: () => 0 },
+});
+
+it('a finished step that is used again leaves the run untested', () => {
+  const { verdict, excuse } = sweptWorkflow(
+    function* ({ call }) {
+      const step = call(echo, []);
+      yield* step;
+      yield* step;
+    },
+    [echo],
+  );
+
+  expect([verdict, excuse]).toEqual([
+    'unknown',
+    expect.stringContaining('"a finished step is used again: w"'),
+  ]);
+});
+
+it('so does an input that changes after its step was made', () => {
+  const changing = (more: object) =>
+    sweptWorkflow(
+      function* ({ call }) {
+        const items = [1];
+        const step = call(echo, items);
+        items.push(2);
+        yield* step;
+      },
+      [echo],
+      more,
+    );
+
+  expect(changing({})).toMatchObject({ verdict: 'unknown', excuse: expect.stringContaining('readInputs') });
+  expect(changing({ readInputs: 'whenMade' }).verdict).toBe('valid');
 });
 
 it('does not warn of a step that only some runs await', () => {

@@ -40,11 +40,35 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit(REFUSALS, ' && isExact()', ''),
     ),
   ],
+  'test/sim/store/entities/shared-keys.test.ts': [
+    bug(
+      'shared-key-passes',
+      'calls with different inputs may share a key',
+      edit('sim/system/shared-keys.ts', ' && first.digest === call.digest', ''),
+    ),
+    bug(
+      'accepted-key-ends-run',
+      'an accepted key ends each run that has it',
+      edit('sim/system/shared-keys.ts', 'accepted !== undefined', "accepted === ''"),
+    ),
+  ],
+  'test/sim/store/entities/remarks.test.ts': [
+    bug(
+      'workflow-warning-passes',
+      'a step that does nothing, or has an outdated input, changes no verdict',
+      edit('sim/store/entities/rules.ts', 'laws.findings()', '[]'),
+    ),
+  ],
   'test/sim/store/entities/cancellations.test.ts': [
     bug(
-      'unasked-cancellation-decides',
-      'a cancellation that nobody asked for changes a saved scenario, and fails a correct program',
-      edit('sim/store/entities/cancellations.ts', 'cleanUps?.found.add(entity.name)', 'type.isChosen = true'),
+      'found-clean-up-untested',
+      'a workflow is not cancelled although its clean-up was found',
+      edit('sim/store/entities/cancellations.ts', 'type.isChosen = true', 'type.isChosen = false'),
+    ),
+    bug(
+      'unawaited-clean-up-missed',
+      'a clean-up that lacks its `yield*` is never tested',
+      edit('sim/store/entities/clean-up.ts', 'steps.length > before', 'before < 0'),
     ),
     bug(
       'clean-up-around-branches-missed',

@@ -27,6 +27,18 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/log-promises.ts', 'Math.max(durableWrite, syncedWrite)', 'durableWrite'),
     ),
   ],
+  'test/sim/system/mistakes.test.ts': [
+    bug(
+      'undefined-kind-passes',
+      'a kind of check that is undefined changes no verdict',
+      edit('sim/system/definition-mistakes.ts', 'definition[field] === undefined', 'false'),
+    ),
+    bug(
+      'goal-hides-namesake',
+      'two goals of one name change no verdict',
+      edit('sim/system/definition-mistakes.ts', "isGoal(check) ? 'goals", "false ? 'goals"),
+    ),
+  ],
   'test/sim/system/constants.test.ts': [
     bug(
       'field-written-by-identity',
@@ -112,7 +124,7 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'assigned-variable-passes',
       'a variable that cannot be reset changes no verdict',
-      edit('sim/system/findings/of-machines.ts', "changes': 'untested'", "changes': 'advice'"),
+      edit('sim/system/findings/of-machines.ts', "state changes': 'untested'", "state changes': 'advice'"),
     ),
   ],
   'test/sim/page/failure.test.ts': [

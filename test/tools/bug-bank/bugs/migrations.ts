@@ -104,14 +104,19 @@ export const MIGRATIONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/replicated/storms.ts', 'earlierVersions > 1 &&', 'false &&'),
     ),
     bug(
-      'replaced-code-fails-sweep',
-      'the bug of a replaced version fails the sweep',
-      edit('sim/replicated/history.ts', 'isFaithful && atUs >= newestSinceUs', 'true'),
+      'early-upgrade-never-fails',
+      'a run that begins early never fails',
+      edit('sim/replicated/history.ts', 'throw new PropertyBroken(', 'void new PropertyBroken('),
     ),
     bug(
-      'early-upgrade-only-warns',
-      'a run that begins early never fails',
-      edit('sim/replicated/history.ts', 'isFaithful && atUs >= newestSinceUs', 'false'),
+      'no-client-two-behind',
+      'no client stays more than one version behind',
+      edit('sim/replicated/clients.ts', '[old, oldest]', '[old]'),
+    ),
+    bug(
+      'replicated-calls-share-key',
+      'the calls of a replicated service may share a key',
+      edit('sim/replicated/outside.ts', 'keys.see(call);', ''),
     ),
   ],
   'test/core/entities/converting.test.ts': [

@@ -92,8 +92,8 @@ export const REPLICATED_GROWTH: Readonly<Record<string, readonly Bug[]>> = {
     ),
     bug(
       'sweep-valid-at-limit',
-      'a command that every node refuses only gets a warning',
-      edit('sim/replicated/oracle.ts', 'this.failsAtLimits || ', ''),
+      'a command that every node refuses fails no run',
+      edit('sim/replicated/oracle.ts', 'this.#note(checkLimits(code, call));', ''),
     ),
   ],
 };

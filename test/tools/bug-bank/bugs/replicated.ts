@@ -386,7 +386,12 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-missing-field-unnoticed',
       'a migration may leave out a new field',
-      edit('sim/replicated/oracle.ts', '!(field in state)', 'false'),
+      edit('sim/replicated/model.ts', '!(field in migrated)', 'false'),
+    ),
+    bug(
+      'replicated-changed-value-passes',
+      'a value that storage changes fails only if a later command shows it',
+      edit('sim/replicated/model.ts', 'checkNothingLost(expected.state,', 'checkNothingLost({},'),
     ),
     bug(
       'replicated-script-without-timers',
@@ -442,6 +447,21 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/sim/replicated/checks.test.ts': [
+    bug(
+      'replicated-crash-is-refusal',
+      'a TypeError of a command counts as a refusal',
+      edit('sim/replicated/model.ts', 'checkNoCrash(what, expected);', ''),
+    ),
+    bug(
+      'replicated-unmodelled-crash',
+      'a TypeError counts as a refusal if the model skips its command',
+      edit('sim/replicated/oracle.ts', 'refusal ?? {}', '{}'),
+    ),
+    bug(
+      'replicated-read-crash-is-refusal',
+      'a TypeError of a read counts as a refusal',
+      edit('sim/replicated/oracle.ts', '${shown(request)}`, result)', '${shown(request)}`, {})'),
+    ),
     bug(
       'replicated-stale-read-passes',
       'a read may show any earlier state',
