@@ -2,8 +2,17 @@
 
 import { defineExercise } from 'wavetank';
 import type { Definition, Fault, RegisterOperation, Scenario } from 'wavetank/sim';
-import { keyValueClients, UNREADABLE_ANSWER } from '../given/key-value-clients.js';
-import { asks, everyThird, freeze, lasting, ledByNode1, rounds, until, withClients } from '../given/scenarios.js';
+import { hopeful, keyValueClients, UNREADABLE_ANSWER } from '../given/key-value-clients.js';
+import {
+  asks,
+  everyThird,
+  freeze,
+  lasting,
+  ledByNode1,
+  rounds,
+  until,
+  withClients,
+} from '../given/scenarios.js';
 import { nodeOf, ownPartsOf, raftOf, viewsOf, type Layers, type ReplicatedService } from '../given/server.js';
 import { isSmall } from '../given/size.js';
 
@@ -23,17 +32,6 @@ const readers: typeof oneKey = {
   next({ client, number, nodes }) {
     if (client > 1) return { type: 'read', key: 'k1' };
     return { type: 'write', key: 'k1', id: `${client}:${number}`, nodes, value: 1_000 + number };
-  },
-};
-
-/** Client 1 counts up. Client 2 expects a value that is still to come, so a late copy of its failed compareAndSet could succeed. */
-const hopeful: typeof oneKey = {
-  ...oneKey,
-  next({ client, number, nodes }) {
-    if (number % 2 === 1) return { type: 'read', key: 'k1' };
-    const update = { key: 'k1', id: `${client}:${number}`, nodes, value: 1_000 * client + number };
-    if (client === 1) return { type: 'write', ...update };
-    return { type: 'compareAndSet', ...update, from: 1_002 + number + 2 * (number % 3) };
   },
 };
 
@@ -159,8 +157,32 @@ function lateConfirmations(drawn: Scenario): Scenario {
     { type: 'Mute', target: { node: 1 }, ...window, atMs: 1_150 },
     ...freeze([1], window.atMs, window.untilMs),
   ];
-  const scenario = withClients(ledByNode1(drawn, 3_000, faults), { clients: 4, clientTimeoutMs: 100, giveUpChance: 500_000 });
+  const scenario = withClients(ledByNode1(drawn, 3_000, faults), {
+    clients: 4,
+    clientTimeoutMs: 100,
+    giveUpChance: 500_000,
+  });
   return { ...scenario, interventions: [...asks(1, 1_020, 4), ...asks(1, 2_470, 4)] };
+}
+
+/** The same, but node 1 restarts and leads once more in between. So its later reads have the tokens of the earlier ones. */
+function confirmationsOfEarlierStart(drawn: Scenario): Scenario {
+  const target = { node: 1 };
+  const replaced = { atMs: 2_200, untilMs: 4_500 };
+  const faults: readonly Fault[] = [
+    ...[{ atMs: 1_000, untilMs: 1_140 }, replaced].flatMap((window) =>
+      [2, 3].map((from): Fault => ({ type: 'SlowLink', from, to: 1, delayMs: 3_000, ...window })),
+    ),
+    { type: 'Crash', target, atMs: 1_150, untilMs: 1_170 },
+    ...freeze([2, 3], 1_000, replaced.atMs),
+    { type: 'Mute', target, ...replaced },
+    ...freeze([1], replaced.atMs, replaced.untilMs),
+  ];
+  const scenario = withClients(ledByNode1(drawn, replaced.untilMs, faults), {
+    clientTimeoutMs: 100,
+    giveUpChance: 500_000,
+  });
+  return { ...scenario, interventions: [...asks(1, 1_020, 80), ...asks(1, 3_970, 4)] };
 }
 
 const TWICE =
@@ -207,9 +229,12 @@ export const exercise = defineExercise({
       points: 1,
       seeds: 6,
       fixedSeeds: 6,
-      workload: hopeful,
+      workload: { ...oneKey, next: hopeful },
       scenario: lateRequests,
-      hint: { linearizability: 'A compareAndSet has failed, and its copy arrives when the value fits. Does the service remember a request that has changed nothing?' },
+      hint: {
+        linearizability:
+          'A compareAndSet has failed, and its copy arrives when the value fits. Does the service remember a request that has changed nothing?',
+      },
     },
     {
       name: 'crashes',
@@ -248,8 +273,12 @@ export const exercise = defineExercise({
       seeds: 4,
       fixedSeeds: 4,
       workload: readers,
-      scenario: lateConfirmations,
-      hint: { linearizability: 'Find the confirmations that the leader has counted for the old read. Were they sent before that read arrived?' },
+      scenario: (drawn) =>
+        drawn.seed % 2 === 1 ? lateConfirmations(drawn) : confirmationsOfEarlierStart(drawn),
+      hint: {
+        linearizability:
+          'Find the confirmations that the leader has counted for the old read. Were they sent before that read arrived, or before a restart?',
+      },
     },
     {
       name: 'a new leader',

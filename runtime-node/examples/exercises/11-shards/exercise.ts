@@ -13,6 +13,7 @@ import type {
 } from 'wavetank/sim';
 import type { Refusal } from '../given/contract.js';
 import {
+  hopeful,
   keyValueClients,
   UNREADABLE_ANSWER,
   type KeyAnswer,
@@ -390,6 +391,18 @@ export const exercise = defineExercise({
       seeds: 2,
       workload: clients({ keys: 1, operators: 1, oneOf: 4 }),
       scenario: (drawn) => withClients(everyThird(calmStart(drawn, 3_000), 'Ask', 200), { clients: 2 }),
+    },
+    {
+      name: 'late failures',
+      points: 1,
+      seeds: 4,
+      fixedSeeds: 4,
+      workload: { ...withoutMoves, next: hopeful },
+      scenario: (drawn) => withClients(everyThird(calmStart(drawn, 3_000), 'Ask', 200), { clients: 2 }),
+      hint: {
+        linearizability:
+          'A compareAndSet has failed, and its copy arrives when the value fits. Does the shard remember a request that has changed nothing?',
+      },
     },
     {
       name: 'a late move',

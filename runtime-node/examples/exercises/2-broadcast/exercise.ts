@@ -81,6 +81,7 @@ export const exercise = defineExercise({
     {
       name: 'partitions',
       points: 2,
+      fixedSeeds: 6,
       assumes: { maxDown: 0, topology: 'grid' },
       answeredPercent: 80,
       hint: 'Who repeats a lost message, and until when? A message can also arrive twice. Answer the client without waiting for other nodes.',

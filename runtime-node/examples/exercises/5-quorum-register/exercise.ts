@@ -26,6 +26,17 @@ const workload: typeof register = {
   },
 };
 
+/** Clients 1 and 2 begin with a write, at nodes 1 and 2. All other operations are reads. */
+const competing: typeof register = {
+  ...workload,
+  next({ client, number, nodes }) {
+    if (number <= OPERATIONS && (client > 2 || number > 1)) return { type: 'read', key: 'k1' };
+    return { type: 'write', key: 'k1', id: `${client}:${number}`, nodes, value: 1_000 * client + number };
+  },
+  node: (request, { client, drawn }) =>
+    request.type === 'write' && request.value % 1_000 === 1 ? client : drawn,
+};
+
 /** The drawn scenario, with fast disks. It ends as soon as the clients are done. */
 function short(drawn: Scenario): Scenario {
   return {
@@ -69,6 +80,16 @@ function lateTypes(drawn: Scenario): Scenario {
     },
   }));
   return { ...uneven(drawn, { slowChance: 0 }), faults };
+}
+
+/** Both writes find the same version. One of their nodes is mute just when it sends its value, so only that node has it for a while. */
+function competingWrites(drawn: Scenario): Scenario {
+  return {
+    ...short(drawn),
+    network: { ...drawn.network, minDelayUs: 9_500, maxDelayUs: 10_500, inOrder: false },
+    faults: [{ type: 'Mute', target: { node: 1 + (drawn.seed % 2) }, atMs: 26, untilMs: 45 }],
+    workload: { ...drawn.workload, clients: 6, thinkMs: 1 },
+  };
 }
 
 /** A minority of the nodes is gone for good. The seed says which, and when. */
@@ -161,6 +182,16 @@ export const exercise = defineExercise({
       hint:
         'Find the two values in the timeline. If both writes overlap: do all nodes agree which of them is newer, also when one node started both? ' +
         'If a read saw the new value and a later read the old one: how many nodes had the new value when the first read was answered?',
+    },
+    {
+      name: 'competing writes',
+      points: 1,
+      seeds: 8,
+      nodes: [3],
+      assumes: { maxDown: 0 },
+      workload: competing,
+      scenario: competingWrites,
+      hint: 'Two writes have the same count, and one of them is on a single node. Do all nodes agree which is newer? Has a read given that value without storing it at a majority?',
     },
     {
       name: 'lost and repeated messages',

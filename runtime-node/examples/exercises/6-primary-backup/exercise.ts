@@ -175,6 +175,25 @@ function losingWrites(drawn: Scenario): Scenario {
   ]);
 }
 
+/**
+ * The backup's confirmations are slow. In odd seeds, they reach the primary after it was replaced, among later reads. In even seeds, they
+ * reach it after a restart, among requests with the same tokens.
+ */
+function lateConfirmations(drawn: Scenario): Scenario {
+  const isReplaced = drawn.seed % 2 === 1;
+  const faults: readonly Fault[] = isReplaced
+    ? [
+        { type: 'SlowLink', from: 3, to: 2, delayMs: 1_500, atMs: 700, untilMs: 3_000 },
+        { type: 'Partial', pairs: [[VIEW_SERVICE, 2]], atMs: 800, untilMs: 3_000 },
+      ]
+    : [
+        { type: 'SlowLink', from: 3, to: 2, delayMs: 330, atMs: 0, untilMs: 3_000 },
+        { type: 'CrashLoop', target: { node: 2 }, upMs: 250, downMs: 5, atMs: 250, untilMs: 3_000 },
+      ];
+  const workload = { ...drawn.workload, clients: 5, thinkMs: 60, clientTimeoutMs: 100 };
+  return { ...withFaults(fast(drawn), 3_000, faults), workload };
+}
+
 function fast(drawn: Scenario): Scenario {
   return { ...drawn, network: { ...drawn.network, minDelayUs: 500, maxDelayUs: 10_000 } };
 }
@@ -280,6 +299,17 @@ export const exercise = defineExercise({
       hint: 'Look for a copy, a confirmation or a view that arrives after a newer one. How can its receiver tell that it is old?',
     },
     {
+      name: 'late confirmations',
+      points: 1,
+      seeds: 8,
+      fixedSeeds: 4,
+      answeredPercent: 0,
+      // Reads go to the first primary, and appends to whichever server the view service names.
+      workload: { ...listClients(false), node: ({ type }) => (type === 'read' ? 2 : VIEW_SERVICE) },
+      scenario: lateConfirmations,
+      hint: 'Find the confirmation for which the primary has answered. Was it sent for this request, or for one before it or before a restart?',
+    },
+    {
       name: 'a primary returns',
       points: 1,
       seeds: 8,
@@ -292,6 +322,7 @@ export const exercise = defineExercise({
       name: 'retries',
       points: 1,
       seeds: 8,
+      fixedSeeds: 8,
       assumes: { maxDown: 0 },
       workload: listClients(true),
       scenario: (drawn) => partitioned(drawn),

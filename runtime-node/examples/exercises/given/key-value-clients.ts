@@ -66,6 +66,22 @@ export function keyValueClients(keys: number): Workload<unknown, KeyRequest, Hea
   });
 }
 
+/** Client 1 counts up. Client 2 expects a value that is still to come, so a late copy of its failed compareAndSet could succeed. */
+export function hopeful({
+  client,
+  number,
+  nodes,
+}: {
+  client: number;
+  number: number;
+  nodes: number;
+}): RegisterOperation {
+  if (number % 2 === 1) return { type: 'read', key: 'k1' };
+  const update = { key: 'k1', id: `${client}:${number}`, nodes, value: 1_000 * client + number };
+  if (client === 1) return { type: 'write', ...update };
+  return { type: 'compareAndSet', ...update, from: 1_002 + number + 2 * (number % 3) };
+}
+
 export const UNREADABLE_ANSWER = {
   'the workload can read every answer':
     'The answer to a read needs `value`, with null for a key that was never written. The answer to a compareAndSet needs `isSet`, also when it is repeated.',
