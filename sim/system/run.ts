@@ -39,6 +39,7 @@ import type { Report } from './run-report.js';
 import { asNamedBy, LIVENESS, stalledBy } from './stall.js';
 import { createStepCoverage } from './step-coverage.js';
 import type { AnySystem, System, RunHooks, Verdict } from './system.js';
+import { unknownMessages } from './unknown-messages.js';
 
 export type { Report };
 
@@ -108,7 +109,18 @@ export function runListened<Settings, State, Message, Request, Answer, Stored>(
   setup: RunSetup<State, Message, Request, Answer, Stored>,
 ): Report {
   const run = (): Report => {
-    const report = runOnce(system, scenario, setup);
+    const plain = runOnce(system, scenario, setup);
+    // The shrinker and the search for probabilities make steps impossible on purpose.
+    const mayBeOutdated =
+      plain.verdict === 'valid' && LEFT_OUT in plain.felt && (setup.trial ?? setup.branch) === undefined;
+    const findings = mayBeOutdated
+      ? unknownMessages(
+          system,
+          scenario,
+          (other, listener) => void runOnce(system, other, { listeners: [listener], skipsCounts: true }),
+        )
+      : [];
+    const report = findings.length === 0 ? plain : concluded({ ...plain, findings }, system.accept);
     return isVacuous(report)
       ? withVacuity(report, runOnce(system, withoutFaults(scenario), { skipsCounts: true }))
       : report;

@@ -1,4 +1,4 @@
-/** The rules of the commands that judge without a sweep: `check`, `explore` and `grade`. */
+/** The rules of the commands that judge without a sweep: `check`, `explore`, `grade`, and the replay of a schedule. */
 
 import type { Rules } from './kinds.js';
 
@@ -18,5 +18,6 @@ export const OF_COMMANDS = {
   'the initial value may differ': 'advice',
   'a check is not explored': 'untested',
   'no check is explored': 'untested',
+  'a schedule has an unknown message': 'untested',
   'a run of a stage is undecided': 'untested',
 } as const satisfies Rules;

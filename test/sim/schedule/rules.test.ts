@@ -338,3 +338,14 @@ describe('a schedule from a file', () => {
     expect(problems(scenario, other)).toEqual(['schedule']);
   });
 });
+
+it('a schedule is unknown if no run sends one of its types of message, but not if only this run does not', () => {
+  const system = teller();
+  const delivering = (message: string) => {
+    const scenario = scheduled(system, [[10, 2, 'Deliver', { message }]]);
+    return runSystem(system, { ...scenario, workload: { ...scenario.workload, clients: 0 } });
+  };
+
+  expect(delivering('Note')).toMatchObject({ verdict: 'valid', excuse: expect.stringContaining('left out') });
+  expect(delivering('Memo')).toMatchObject({ verdict: 'unknown', excuse: expect.stringContaining('"Memo"') });
+});

@@ -112,6 +112,13 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/explore/system-model.ts', 'return name !== undefined;', 'return false;'),
     ),
   ],
+  'test/sim/schedule/rules.test.ts': [
+    bug(
+      'outdated-schedule-passes',
+      'a schedule passes although its messages no longer exist',
+      edit('sim/system/run.ts', 'findings.length === 0 ? plain', 'findings.length >= 0 ? plain'),
+    ),
+  ],
   'test/runtime-node/exercises/marks-table.test.ts': [
     bug('name-is-formula', "a student's name can be a formula", edit(TABLE, '/^\\p{L}/u.test(text) && ', '')),
     bug(
