@@ -13,7 +13,7 @@ import { findingsOfReads } from '../../sim/sweep/blind-checks.js';
 import { runSampled } from '../../sim/sweep/purity-sample.js';
 import { beginSweep, createTally, neverChecked, neverReached } from '../../sim/sweep/report.js';
 import { ALL_PROFILES, scenarioOfSeed } from '../../sim/system/choose-profile.js';
-import { finding, kindOf, type Finding } from '../../sim/system/findings/finding.js';
+import { finding, kindOf, nameOf, type Finding } from '../../sim/system/findings/finding.js';
 import { verdictOfKinds } from '../../sim/system/findings/kinds.js';
 import type { AnyRunListener } from '../../sim/system/run-listener.js';
 import { VACUOUS } from '../../sim/system/run.js';
@@ -123,7 +123,10 @@ function firstFailure(
       });
     if (property === VACUOUS) return failed({ property: ANSWERED, detail, seed });
     if (report.verdict === 'valid') return failed({ property: EXERCISED, detail, seed });
-    const { findings = [finding('a run of a stage is undecided', `in seed ${seed}, ${detail}`)] } = report;
+    const { findings = [] } = report;
+    // A run has the name of a finding only if nothing else has left it undecided.
+    if (findings.every((each) => nameOf(each) !== property))
+      untested.push(finding('a run of a stage is undecided', `in seed ${seed}, ${detail}`));
     for (const each of findings) {
       // A student cannot write `accept`, and a counter for debugging must not hold up a grade.
       if (each.rule === 'a variable outside the state changes') warn?.(each.text);

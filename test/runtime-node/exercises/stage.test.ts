@@ -199,6 +199,18 @@ describe('the findings of a stage', () => {
     expect(() => failureOf({}, { workload: undecided })).toThrow(NoGrade);
   });
 
+  it('a counter outside the state holds up no grade, and hides no undecided run', () => {
+    let calls = 0;
+    const request: Peer['request'] = (...given) => {
+      calls += 1;
+      CORRECT.request?.(...given);
+    };
+
+    expect(failureOf({ request })).toBeUndefined();
+    expect(() => failureOf({ request }, { workload: undecided })).toThrow(NoGrade);
+    expect(calls).toBeGreaterThan(0);
+  });
+
   it('an undecided run does not hide a broken one', () => {
     const scenario = (drawn: Scenario): Scenario => (drawn.seed === 2 ? { ...drawn, nodes: 2 } : drawn);
     const properties = () => [always('it is alone', ({ up }) => up.length < 2)];
