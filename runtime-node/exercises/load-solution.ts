@@ -1,7 +1,7 @@
 /** Loads a solution in the grader's process, and tells a fault of its code from a fault of its packaging. */
 
 import { existsSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { importFile, register } from '../modules/load-module.js';
 import { localFilesOf, tsconfigOf } from '../modules/local-imports.js';
@@ -51,7 +51,7 @@ export function codeOf({ exercise, solution }: Files): ReadonlySet<string> {
 /** @throws NoGrade if something that the solution needs is missing. Any other error is the solution's own. */
 export async function loadSolution(file: string): Promise<object> {
   try {
-    tsconfigOf(file);
+    tsconfigOf(resolve(file));
   } catch (cause) {
     throw new NoGrade(`cannot read the tsconfig.json of ${file}: ${reasonOf(cause)}`, { cause });
   }
