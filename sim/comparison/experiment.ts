@@ -3,14 +3,17 @@
 import { present } from '../../core/machine/assert.js';
 import type { Screened, Trial } from '../scenario/comparison.js';
 import { ask, watched, type Asking } from './asking.js';
+import { judgeCrash } from './judge-crash.js';
 import { judgeTrial, type Learning } from './judge-trial.js';
 import type { Outcome } from './outcome.js';
 import { listTrials } from './trial-list.js';
 import { headlineOf, SEVERITY, severityOf, type Reference, type Verdict } from './verdict.js';
 
+export type Level = 'fails' | 'warning';
+
 export interface Examiner extends Learning {
-  /** The level that the user's options give a finding. Undefined if it is accepted. */
-  levelOf(failing: Failing): Verdict['level'] | undefined;
+  /** Undefined if the finding is accepted. */
+  levelOf(failing: Failing): Level | undefined;
 }
 
 /** A trial with a failure or a warning. */
@@ -73,10 +76,13 @@ export function* examine(
     const { problem } = references.find((each) => each.outcome.problem !== undefined)?.outcome ?? {};
     if (problem !== undefined) return void (untried ??= problem);
     trials += 1;
-    if (verdict === undefined) return;
-    const failing = { trial, outcome, references, verdict };
+    for (const each of [verdict, judgeCrash(trial, outcome, references)])
+      if (each !== undefined) note({ trial, outcome, references, verdict: each });
+  }
+  function note(failing: Failing): void {
+    const { verdict } = failing;
     const level = examiner.levelOf(failing);
-    if (level === 'fails') failings.push({ ...failing, verdict: { ...verdict, level } });
+    if (level === 'fails') failings.push(failing);
     // A failed call adds nothing if another fault has shown the same. Only that one gets the time for a repair.
     const isShown =
       verdict.property === 'failed call' &&

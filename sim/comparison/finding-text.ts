@@ -22,9 +22,13 @@ import { headlineOf, NOT_DONE, TWICE, type Rules } from './verdict.js';
 /** With the report's indent, a line has at most 120 characters. */
 const WIDTH = 109;
 const GAP = '   ';
-/** The names of columns that only record how a row is used. They decide no verdict, only whether `ignore` is suggested. */
+/** The names of logs, and of columns that only record how a row is used. They decide no verdict, only whether `ignore` is suggested. */
+const LOGS =
+  /(^|_)(audits?|logs?|history|histories|activity|activities|analytics|metrics|telemetry|attempts?)(_|$)/;
 const USAGE = /^last(_|[A-Z])|^(updated|modified)(_b|B)y$|(^|_)(views?|hits?|visits?)(_count|Count)?$/;
 const MOST = { tables: 2, rows: 3, cells: 5, value: 28, request: 100 };
+
+const wordsOf = (table: string): string => table.replace(/(?<=[a-z])(?=[A-Z])|\W/g, '_').toLowerCase();
 
 export function describeFailing(failing: Failing, rules: Rules): string {
   const { trial, outcome, verdict } = failing;
@@ -326,10 +330,11 @@ function describeRows(
  */
 function ignoreNames(failing: Failing, rules: Rules): readonly string[] {
   const all = linesOf(failing).flatMap(({ changes }) => Object.entries(changes));
-  const side = sideNames({ ...rules, isLenient: true });
+  const side = [...sideNames(rules), ...rules.bookkeeping];
   const outcomes = linesOf(failing).map(({ outcome }) => outcome);
   const isSideTable = (table: string): boolean =>
-    side.includes(table) || isLog(table, outcomes, { ...rules, isLenient: true });
+    side.includes(table) ||
+    isLog(table, outcomes, LOGS.test(wordsOf(table)) ? { ...rules, sideData: [table] } : rules);
   const entries = failing.verdict.tables.flatMap((table): { name: string; isSafe: boolean }[] => {
     const kind = all.find(([name]) => name === table)?.[1].kind;
     if (kind !== 'table') return [{ name: table, isSafe: false }];

@@ -37,7 +37,7 @@ function judgeTokens(outcome: Outcome, orders: readonly Outcome[], { noise }: Ru
       most === 0
         ? `two requests overlap, and the value of ${name} in one answer is not stored, as it is in each order`
         : `two requests that overlap both get a token in ${name}, but in each order only one does`;
-    return { level: 'fails', property: 'race', tables: [], text };
+    return { property: 'race', tables: [], text };
   }
   return undefined;
 }
@@ -90,5 +90,5 @@ function judgeSpent(outcome: Outcome, orders: readonly Outcome[]): Verdict | und
   );
   if (call === undefined) return undefined;
   const text = `two requests that overlap both send a stored value to ${call}, but each order sends it once and then replaces it`;
-  return { level: 'fails', property: 'race', tables: [], text, isJudgement: true };
+  return { property: 'race', tables: [], text };
 }

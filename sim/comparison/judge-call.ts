@@ -4,7 +4,7 @@ import type { Trial } from '../scenario/comparison.js';
 import type { Interrupted } from './fault-differences.js';
 import type { Outcome, Statement } from './outcome.js';
 import { valuesIn } from './rows.js';
-import { warning, type Verdict } from './verdict.js';
+import { isBroken, verdictOf, type Verdict } from './verdict.js';
 
 /** A shorter value may be in a call and in a row by chance. */
 const MIN_VALUE_LENGTH = 4;
@@ -24,10 +24,10 @@ export function judgeFailedCall(
   const { shape, tables } = call;
   if (isForgotten(call, request)) {
     const text = `${shape} fails, but the request succeeds and erases the value that it has sent, so nothing can repeat that call`;
-    return { level: 'fails', property: 'forgotten call', tables, text };
+    return { property: 'forgotten call', tables, text };
   }
-  return usual?.level === 'fails'
-    ? warning(
+  return isBroken(usual)
+    ? verdictOf(
         'failed call',
         `if ${shape} fails, ${usual.tables.join(', ')} does not fit the rest of its work`,
         usual.tables,

@@ -13,12 +13,13 @@ import { succeeds, type Changes, type Outcome } from './outcome.js';
 import { differingTables, timeless, viewOf, type View } from './rows.js';
 import { isLog, storesOnlyLogs } from './side-data.js';
 import {
+  isPlainFailure,
   lasting,
   nearest,
   NOT_DONE,
   ONCE,
   TWICE,
-  warning,
+  verdictOf,
   type FAILURES,
   type Reference,
   type Rules,
@@ -55,7 +56,7 @@ function judgeFailedWrite(trial: Trial, request: Interrupted): Verdict | undefin
 
 function judgeStatus({ first: { status }, once }: Interrupted): Verdict | undefined {
   return succeeds(once) && status >= 400 && status < 500 && !RETRIED.includes(status)
-    ? warning('fault as refusal', `a fault gives the status ${status}, so a client does not try again`)
+    ? verdictOf('fault as refusal', `a fault gives the status ${status}, so a client does not try again`)
     : undefined;
 }
 
@@ -68,10 +69,11 @@ function judgeData(trial: Trial, request: Interrupted): Verdict | undefined {
   const withoutExcuses = decide(false);
   if (withoutExcuses === undefined) return undefined;
   const swallowed = judgeSwallowed(trial, outcome, references, rules);
-  if (withoutExcuses.level === 'warning' && swallowed !== undefined) return swallowed;
+  const isPlain = isPlainFailure(withoutExcuses.property);
+  if (!isPlain && swallowed !== undefined) return swallowed;
   const despiteExcuses = decide(true);
-  if (despiteExcuses !== undefined) return withoutExcuses.level === 'fails' ? despiteExcuses : withoutExcuses;
-  if (withoutExcuses.level === 'warning') return losesMainWork(request) ? withoutExcuses : undefined;
+  if (despiteExcuses !== undefined) return isPlain ? despiteExcuses : withoutExcuses;
+  if (!isPlain) return losesMainWork(request) ? withoutExcuses : undefined;
   return warningOfExcused(request, withoutExcuses.tables);
 }
 
@@ -90,7 +92,7 @@ function comparing(request: Interrupted, excuses: boolean): Comparing {
   return {
     is: (seen, ...names) => differences(request, seen, names, excuses).some(({ length }) => length === 0),
     apartFrom,
-    fails: (property, ...names) => ({ level: 'fails', property, tables: apartFrom(...names) }),
+    fails: (property, ...names) => ({ property, tables: apartFrom(...names) }),
   };
 }
 
@@ -104,13 +106,17 @@ function judgeSuccess(
   if (is(changes, ONCE)) return undefined;
   if (is(changes, TWICE) || hasMoreCalls(request)) return fails('done twice', ONCE);
   if (first.status === 202 || first.status >= 300)
-    return warning('ignored write', 'it is answered with success, although a write is lost', apartFrom(ONCE));
-  // If the service has stored its main work and has ignored the failure of one other write, that is only a warning.
+    return verdictOf(
+      'unconfirmed write',
+      'it is answered with 202 or a redirect, although a write is lost',
+      apartFrom(ONCE),
+    );
+  // A write that fails beside the main work may be meant as best effort. So it has its own name, which `accept` can take.
   const spared = apartFrom(ONCE);
   const hasMainWork = apartFrom(NOT_DONE).some((table) => !spared.includes(table));
   const isLost = trial.fault === 'lost statement' || trial.fault === 'error';
   if (isLost && hasMainWork && !storesOnlyLogs(outcome, once, rules))
-    return warning(
+    return verdictOf(
       'ignored write',
       `it is answered with success, although its write to ${spared.join(', ')} has failed`,
       spared,
@@ -129,11 +135,11 @@ function judgeError(request: Interrupted, { is, apartFrom, fails }: Comparing): 
   if (is(changes, ONCE) || (!hasKey && is(changes, TWICE)))
     return isWhole
       ? undefined
-      : warning('half done until retry', 'it is half done until the client sends it again', [
+      : verdictOf('half done until retry', 'it is half done until the client sends it again', [
           ...request.kinds.keys(),
         ]);
   if (isWhole && is(changes, NOT_DONE))
-    return warning('retry fails', 'it does not succeed when the client sends it again', apartFrom(ONCE));
+    return verdictOf('retry fails', 'it does not succeed when the client sends it again', apartFrom(ONCE));
   if (hasKey && (isWhole || is(changes, TWICE) || hasMoreCalls(request))) return fails('retry doubles', ONCE);
   return fails('half done', ONCE);
 }
@@ -158,7 +164,7 @@ function warningOfExcused(request: Interrupted, differing: readonly string[]): V
   );
   return tables.length === 0
     ? undefined
-    : warning('side data', `after a fault, ${tables.join(', ')} may not fit the rest of its work`, tables);
+    : verdictOf('side data', `after a fault, ${tables.join(', ')} may not fit the rest of its work`, tables);
 }
 
 /**
@@ -186,5 +192,5 @@ function judgeSwallowed(
   if (!succeeds(outcome) || !isSkipped || !isFirst || tables.length === 0) return undefined;
   const text =
     'a write fails, but the request is stored as done and answered with success, so a repeat is skipped';
-  return { level: 'fails', property: 'answered but not done', tables, text, isJudgement: true };
+  return { property: 'answered but not done', tables, text };
 }

@@ -5,7 +5,7 @@ import type { Trial } from '../scenario/comparison.js';
 import type { Outcome } from './outcome.js';
 import { differingTables, surplus, timeless, viewOf, type View } from './rows.js';
 import { isLog } from './side-data.js';
-import { lasting, warning, type Reference, type Rules, type Verdict } from './verdict.js';
+import { lasting, verdictOf, type Reference, type Rules, type Verdict } from './verdict.js';
 
 /** @param references outcomes of the request without a fault. Each table must fit one of them. */
 export function judgeJob(
@@ -54,15 +54,13 @@ export function judgeJob(
   });
   if (doubled.length > 0 && fault === 'stall') {
     const text = 'a background job stands still until another takes it over, and then both do its work';
-    return { level: 'fails', property: 'overtaken job', tables: doubled, text };
+    return { property: 'overtaken job', tables: doubled, text };
   }
   if (doubled.length > 0)
     return {
-      level: 'fails',
       property: 'done twice',
       tables: doubled,
       text: `a background job ${isKilled ? 'is cut off' : 'is slow'}, and its work is done twice`,
-      isJudgement: doubled.every((table) => !isTable(table) || rules.unread.includes(table)),
     };
   if (missing.length === 0) return undefined;
   // Work that only a timer in memory starts is lost by design. And a queue that has noticed the loss may give the job up.
@@ -71,11 +69,11 @@ export function judgeJob(
   );
   const isGivenUp = differing.some((table) => polled.includes(table) && moved.includes(table));
   if (!isDurable || isGivenUp || !differing.some(isTable))
-    return warning(
+    return verdictOf(
       'lost job',
       `if the process dies in its background job, the work in ${missing.join(', ')} is lost`,
       missing,
     );
   const text = 'the process dies in a background job, and nothing finishes that job within six hours';
-  return { level: 'fails', property: 'half done', tables: differing, text, isJudgement: true };
+  return { property: 'half done', tables: differing, text };
 }

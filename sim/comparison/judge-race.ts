@@ -14,11 +14,12 @@ import {
 } from './rows.js';
 import { isAlert, isLog, sideNames } from './side-data.js';
 import {
+  isBroken,
   lasting,
   nearest,
   ofKinds,
   SEVERITY,
-  warning,
+  verdictOf,
   type Reference,
   type Rules,
   type Verdict,
@@ -31,9 +32,20 @@ export function judgeRace(
   references: readonly Reference[],
   rules: Rules,
 ): Verdict | undefined {
+  const orders = references.filter((each) => each.answers.every((answer) => answer !== undefined));
+  const [ofData, ofError] = [judgeData(outcome, references, orders, rules), judgeErrors(outcome, orders)];
+  return isBroken(ofData) ? ofData : (ofError ?? ofData);
+}
+
+/** @param orders the references that send both requests. */
+function judgeData(
+  outcome: Outcome,
+  references: readonly Reference[],
+  orders: readonly Reference[],
+  rules: Rules,
+): Verdict | undefined {
   const { answers } = outcome;
   const isAccepted = answers.every(({ isSuccess }) => isSuccess);
-  const orders = references.filter((each) => each.answers.every((answer) => answer !== undefined));
   // The references in which exactly the same requests succeed. A request that was refused may also be missing from the reference.
   const fitting = references.filter((each) =>
     answers.every(({ isSuccess }, call) => isSuccess === (each.answers[call]?.isSuccess ?? false)),
@@ -43,22 +55,20 @@ export function judgeRace(
   const own = view(outcome);
   const matches = (each: Reference): boolean =>
     differingTables(view(outcome, true), view(each.outcome, true)).length === 0;
-  const ofError = judgeErrors(outcome, orders);
   const all = [outcome, ...references.map((each) => each.outcome)];
 
   const ofOthers = isAccepted
     ? (judgeExpiring(outcome, references, rules) ?? judgeHandedOut(outcome, orders, rules))
     : undefined;
-  if (fitting.some(matches))
-    return ofOthers ?? ofError ?? (isAccepted ? judgeUndone(outcome, orders) : undefined);
+  if (fitting.some(matches)) return ofOthers ?? (isAccepted ? judgeUndone(outcome, orders) : undefined);
   if (orders.some(matches)) {
     if (!isAccepted)
-      return ofError ?? warning('refused but done', 'a request is refused, although its work is stored');
+      return verdictOf('refused but done', 'a request is refused, although its work is stored');
     if (ofOthers !== undefined) return ofOthers;
     const isIdempotent = outcome.requests.every(({ method }) => method === 'PUT' || method === 'DELETE');
     return isIdempotent
       ? undefined
-      : warning('both succeed', 'both succeed, although in each order one is refused. The rows are right');
+      : verdictOf('both succeed', 'both succeed, although in each order one is refused. The rows are right');
   }
 
   const candidates = fitting.length > 0 ? fitting : orders;
@@ -82,10 +92,9 @@ export function judgeRace(
     });
   const named = tables.join(', ');
 
-  if (ofOthers?.level === 'fails' && ofOthers.tables.length === 0 && ofOthers.isJudgement !== true)
-    return { ...ofOthers, tables, isOfKeys };
+  if (isBroken(ofOthers) && ofOthers.tables.length === 0) return { ...ofOthers, tables, isOfKeys };
   if (onlyIn((table) => rules.noise.has(table)))
-    return warning(
+    return verdictOf(
       'random rows',
       `no order leaves these rows in ${named}, but the requests choose their rows by chance`,
       tables,
@@ -103,18 +112,18 @@ export function judgeRace(
       );
     if (hasSerialAnswers && fitsSome(fitting) && fitting.every((each) => isTorn(view(each.outcome)))) {
       const text = `the tables show different orders, and whole rows are missing or extra (${named})`;
-      return { level: 'fails', property: 'torn rows', tables, text };
+      return { property: 'torn rows', tables, text };
     }
     if (hasSerialAnswers && fitsSome(fitting))
-      return warning('mixed orders', `each table fits some order, but not the same one (${named})`, tables);
+      return verdictOf('mixed orders', `each table fits some order, but not the same one (${named})`, tables);
     const serial = fitting.map((each) => view(each.outcome));
     if (tables.every((table) => isMerged(table, own, serial, outcome)))
-      return warning('mixed orders', `a row of ${named} gets some columns from each request`, tables);
+      return verdictOf('mixed orders', `a row of ${named} gets some columns from each request`, tables);
     const isRecord = (table: string, other: View): boolean =>
       isLog(table, all, rules) ||
       (rules.unread.includes(table) && own.get(table)?.length === other.get(table)?.length);
     if (!isOfKeys && onlyIn(isRecord))
-      return warning(
+      return verdictOf(
         'side data',
         `no order leaves these rows in ${named}, which only records what happened`,
         tables,
@@ -129,9 +138,9 @@ export function judgeRace(
         sideNames(rules),
       )
     )
-      return ofError;
+      return undefined;
     if (fitsSome([...fitting, ...orders]))
-      return warning('refused but done', `a refused request leaves a part of its work in ${named}`, tables);
+      return verdictOf('refused but done', `a refused request leaves a part of its work in ${named}`, tables);
   }
   const isStored = tables.every((table) =>
     ['table', 'keys'].includes(outcome.changes[table]?.kind ?? 'table'),
@@ -139,7 +148,7 @@ export function judgeRace(
   const [limited] = (isStored ? fitting : [])
     .flatMap((each) => limitOf(own, view(each.outcome)) ?? [])
     .sort((a, b) => a.columns.length - b.columns.length);
-  return { level: 'fails', property: 'race', tables, isOfKeys, ...(limited && { limited }) };
+  return { property: 'race', tables, isOfKeys, ...(limited && { limited }) };
 }
 
 /** Warns if each order changes a key with an expiry, but the overlap leaves its old value, as when a session is written back. */
@@ -153,30 +162,28 @@ function judgeUndone({ changes }: Outcome, orders: readonly Reference[]): Verdic
   );
   return tables.length === 0
     ? undefined
-    : warning(
+    : verdictOf(
         'undone write',
         `each order changes ${tables.join(', ')}, but the overlap leaves the old value`,
         tables,
       );
 }
 
-/** Warns of an error that no serial order has. */
+/** Finds an error that no serial order has. A crash has its own verdict. */
 function judgeErrors(
   { answers, exception, sqlState }: Outcome,
   orders: readonly Reference[],
 ): Verdict | undefined {
   if (sqlState === DEADLOCK && answers.some(({ isSuccess }) => !isSuccess))
-    return warning('deadlock', 'two requests deadlock in Postgres, and one of them fails');
+    return verdictOf('deadlock', 'two requests deadlock in Postgres, and one of them fails');
   const error = answers.find(
     ({ status }, call) =>
       (status === 500 || status === 0) && orders.every((each) => each.answers[call]?.status !== status),
   );
-  if (error === undefined) return undefined;
-  return warning(
+  if (error === undefined || exception !== undefined) return undefined;
+  return verdictOf(
     'error in overlap',
-    exception === undefined
-      ? `a request gets ${error.status === 0 ? 'no answer' : 'the status 500'} only when they overlap`
-      : `the service throws only when they overlap: ${exception}`,
+    `a request gets ${error.status === 0 ? 'no answer' : 'the status 500'} only when they overlap`,
   );
 }
 
@@ -256,5 +263,5 @@ function judgeExpiring(
     .map(([table]) => table);
   return tables.length + revived.length === 0
     ? undefined
-    : { level: 'fails', property: 'race', tables: [...new Set([...tables, ...revived])] };
+    : { property: 'race', tables: [...new Set([...tables, ...revived])] };
 }

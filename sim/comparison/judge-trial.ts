@@ -24,12 +24,12 @@ import {
 import { journalsIn } from './side-data.js';
 import { probeSideData } from './side-probes.js';
 import {
-  failsByDefault,
+  isBroken,
   NOT_DONE,
   ONCE,
   outcomeNamed,
   TWICE,
-  warning,
+  verdictOf,
   type Reference,
   type Rules,
   type Verdict,
@@ -41,7 +41,6 @@ export interface Learning extends Rules {
   sideData?: readonly string[];
   /** Whether each trial has a run of its own. Only then is a failing trial repeated with a long wait for background work. */
   readonly isFresh: boolean;
-  readonly isStrict: boolean;
 }
 
 export interface Judged {
@@ -56,6 +55,8 @@ interface Serial {
   readonly places: readonly number[];
   readonly hasJobs: boolean;
 }
+
+const SUCCESSES_WITHOUT_WORK = ['answered but not done', 'ignored write', 'swallowed error'];
 
 const isFaultOfJob = ({ type, at }: Trial): boolean => type === 'fault' && at?.of === 'job';
 
@@ -80,25 +81,21 @@ export function* judgeTrial(trial: Trial, whole: Outcome, rules: Learning): Aski
     }
     verdict = judge(trial, outcome, allowed, rules);
   }
-  const mayBeSideData = trial.type === 'fault' ? verdict !== undefined : verdict?.level === 'fails';
+  // No data is wrong, so none can be beside the work, or be mended.
+  if (verdict?.property === 'error in overlap') return { verdict, references };
+  const mayBeSideData = trial.type === 'fault' ? verdict !== undefined : isBroken(verdict);
   if (mayBeSideData && rules.sideData === undefined && trial.at?.of !== 'job' && trial.reads === undefined) {
     const names: string[] = [];
     for (const call of trial.calls) names.push(...(yield* probeSideData(trial, call, rules)));
     rules.sideData = [...new Set(names)];
     verdict = judge(trial, outcome, allowed, rules);
   }
-  if (verdict?.level === 'fails') verdict = exceptJournals(trial, outcome, allowed, rules) ?? verdict;
-  if (verdict?.level === 'fails' && rules.isFresh)
+  if (isBroken(verdict)) verdict = exceptJournals(trial, outcome, allowed, rules) ?? verdict;
+  if (isBroken(verdict) && rules.isFresh)
     verdict = yield* isFaultOfJob(trial)
       ? afterLease(trial, outcome, allowed, rules)
       : afterWaits(trial, outcome, references, verdict, rules, ofRestart);
-  if (verdict !== undefined && !failsByDefault(verdict.property)) verdict = { ...verdict, level: 'warning' };
-  if (verdict?.level !== 'fails' || rules.isStrict) return { verdict, references };
-  const isExcused = judge(trial, outcome, allowed, { ...rules, isLenient: true })?.level !== 'fails';
-  const isJudgement =
-    verdict.isJudgement === true || trial.calls.some(({ sibling }) => sibling !== undefined);
-  if (!isJudgement && !isExcused) return { verdict, references };
-  return { verdict: { ...verdict, level: 'warning' }, references };
+  return { verdict, references };
 }
 
 function judge(
@@ -135,9 +132,9 @@ function exceptJournals(
   rules: Rules,
 ): Verdict | undefined {
   const tables = journalsIn([outcome, ...references.map((each) => each.outcome)], rules);
-  return tables.length === 0 || judgeWithout(tables, trial, outcome, references, rules)?.level === 'fails'
+  return tables.length === 0 || isBroken(judgeWithout(tables, trial, outcome, references, rules))
     ? undefined
-    : warning('side data', `only ${tables.join(', ')} is wrong, to which most routes add a row`, tables);
+    : verdictOf('side data', `only ${tables.join(', ')} is wrong, to which most routes add a row`, tables);
 }
 
 /** Whether two jobs have read the same rows before either wrote them. Such an outcome is no serial order. */
@@ -191,16 +188,16 @@ function* afterWaits(
     const verdict = judgeWithout(marks, trial, later, waited, rules);
     // A job that completes the work may leave rows of its own. It must not change others, or repeat a call.
     const isCompleted =
-      property === 'answered but not done' &&
-      verdict?.level === 'fails' &&
+      SUCCESSES_WITHOUT_WORK.includes(property) &&
+      isBroken(verdict) &&
       verdict.tables.every(
         (table) =>
           !tables.includes(table) &&
           later.changes[table]?.kind === 'table' &&
           later.changes[table].removed.length === 0,
       );
-    if (tables.length > 0 && (verdict?.level !== 'fails' || isCompleted))
-      return warning(
+    if (tables.length > 0 && (!isBroken(verdict) || isCompleted))
+      return verdictOf(
         'wrong for a while',
         `the data in ${tables.join(', ')} is wrong for a while, but right within ${time}`,
         tables,
@@ -220,7 +217,7 @@ function* afterWaits(
       stored.length > 0 &&
       stored.every(isSwept)
     )
-      return warning(
+      return verdictOf(
         'wrong for a while',
         `it leaves a row in ${stored.join(', ')}, which a job marks within ${time}`,
         stored,
@@ -240,7 +237,7 @@ function* afterLease(
   const later = outcome.untilMs - outcome.fromMs >= waitMs ? outcome : yield* ask({ ...rest, waitMs });
   const waiting = serialsOf(trial, outcome).map((each) => ({ ...each, trial: { ...each.trial, waitMs } }));
   const verdict = judgeJob(trial, later, references, rules);
-  return verdict?.level === 'fails'
+  return isBroken(verdict)
     ? judgeJob(trial, later, [...references, ...(yield* referencesOf(waiting, 0))], rules)
     : verdict;
 }

@@ -1,6 +1,6 @@
 /**
  * What the tour shows about the tables of a service. A further request can only remove a table from `unread` and add one to
- * `decisive`, so it makes the judges stricter. Only `journals` can turn a failure of a strict system into a warning.
+ * `decisive`, so it makes the judges stricter. Only `journals` can turn a failure into a warning.
  */
 
 import type { Knowledge } from '../scenario/comparison.js';

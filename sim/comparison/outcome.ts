@@ -94,6 +94,8 @@ export interface Outcome {
   readonly isReached: boolean;
   /** An uncaught exception that has ended the service. */
   readonly exception?: string;
+  /** Set if the exception is the service's own, and not a call that the simulator refuses. */
+  readonly crash?: { readonly place: string; readonly detail: string };
   /** The first error that Postgres gave to a statement, and its SQLSTATE. */
   readonly sqlError?: string;
   readonly sqlState?: string;

@@ -7,29 +7,20 @@
  * - An outside call that a GET of the same path makes too, with the same content, only reads or counts.
  * - A journal is a table to which at least five routes, and half of all that write, only append.
  * - The rules for logs and logins stand at their functions.
- *
- * Release 0.4.0 also excused tables by their names, and what other recorded requests write too. A system without the option
- * `strict` keeps those excuses (`isLenient`) where the data does not contradict them, and gets a warning.
  */
 
 import type { Outcome } from './outcome.js';
-import { cellsOf, MASKED, timeless, valuesIn, viewOf } from './rows.js';
+import { cellsOf, timeless, valuesIn, viewOf } from './rows.js';
 import { timeIn } from './times.js';
 import { lasting, type Reference, type Rules } from './verdict.js';
 
-const RELEASED_NAMES = {
-  logs: /(^|_)(audits?|logs?|history|histories|activity|activities|analytics|metrics|telemetry|attempts?)(_|$)/,
-  logins: /(^|_)(sessions?|tokens?|verifications?)$/,
-};
 const ADDRESS = /^(::ffff:)?\d+(\.\d+){3}(\/\d+)?$/;
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const MIN_SECRET_LENGTH = 16;
 
-const wordsOf = (table: string): string => table.replace(/(?<=[a-z])(?=[A-Z])|\W/g, '_').toLowerCase();
-
 /** The tables and columns that need not fit the rest of an interrupted or refused request. */
-export function sideNames({ sideData = [], bookkeeping, isLenient = false }: Rules): readonly string[] {
-  return isLenient ? [...sideData, ...bookkeeping] : sideData;
+export function sideNames({ sideData = [] }: Rules): readonly string[] {
+  return sideData;
 }
 
 /** The tables that the requests read or update. An ORM may read a row back right after its insert, which does not count. */
@@ -107,10 +98,7 @@ export function isLog(table: string, outcomes: readonly Outcome[], rules: Rules)
       ),
     );
   return (
-    mayBeLog(table, outcomes, rules) &&
-    (sideNames(rules).includes(table) ||
-      outcomes.some(describesRequest) ||
-      (rules.isLenient === true && RELEASED_NAMES.logs.test(wordsOf(table))))
+    mayBeLog(table, outcomes, rules) && (sideNames(rules).includes(table) || outcomes.some(describesRequest))
   );
 }
 
@@ -120,7 +108,7 @@ export function isLog(table: string, outcomes: readonly Outcome[], rules: Rules)
  *
  * @param once the outcome of the request alone.
  */
-export function isLogin(table: string, once: Outcome, { noise, isLenient = false }: Rules): boolean {
+export function isLogin(table: string, once: Outcome, { noise }: Rules): boolean {
   const { changes, answers, requests, untilMs } = once;
   const change = changes[table];
   if (change?.kind !== 'table') return false;
@@ -147,12 +135,6 @@ export function isLogin(table: string, once: Outcome, { noise, isLenient = false
   });
   const view = viewOf(timeless(once), changes, noise);
   const hasOtherWork = Object.keys(changes).length > 1;
-  if (isLenient && hasOtherWork && RELEASED_NAMES.logins.test(wordsOf(table))) {
-    const isRandom = view
-      .get(table)
-      ?.every(({ type, cells }) => type !== 'new' || cells.some(([, text]) => text === MASKED));
-    if (isRandom !== false || rows.every(({ expires }) => expires)) return true;
-  }
   const pays = [...view.values()]
     .flat()
     .some(({ type, cells }) => type === 'changed' && cells.some(([, text]) => /^-?\d/.test(text)));

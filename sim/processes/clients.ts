@@ -2,6 +2,7 @@
 
 import type { Operation } from '../check/linearizability/history.js';
 import type { Scenario } from '../scenario/scenario.js';
+import type { Finding } from '../system/findings/finding.js';
 import type { World } from '../world/state.js';
 import type { Environment, HostRequest, HostState, Segment } from './protocol.js';
 
@@ -65,7 +66,7 @@ export interface ClientsPlan {
   readonly count: number;
   /** For each request, by name: the option of `httpClients` in which it is defined. */
   readonly groups: ReadonlyMap<string, 'setup' | 'requests' | 'final'>;
-  readonly serverErrors: 'fail' | 'warn' | 'allow';
+  readonly serverErrors: 'fail' | 'allow';
   /** The hosts to which the clients send requests. */
   readonly targets: readonly number[];
   /** Whether a client may have several open requests. */
@@ -84,7 +85,7 @@ export interface ClientsListener {
   exchanged(exchange: HttpExchange): void;
   /** Called when a final request is skipped, because no client has the earlier answer that it needs. */
   skipped(name: string): void;
-  warn(text: string): void;
+  report(finding: Finding): void;
   /** Whether a deployment is under way. One may outlast the faults, and the requests after the faults wait for it. */
   isDeploying(): boolean;
 }
@@ -103,6 +104,8 @@ export interface Attempt {
   /** Whether the answer has the expected status, or one below 500. */
   readonly isAnswered: boolean;
   readonly isLast: boolean;
+  /** For a recorded request: its route, and whether the recording has this status for it or `notReplayed` lists it. */
+  readonly recorded?: { readonly route: string; readonly isKnown: boolean } | undefined;
   describe(): string;
 }
 

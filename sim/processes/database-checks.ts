@@ -1,5 +1,6 @@
 /** The checks of the databases at the end of a run. */
 
+import { finding, type Finding } from '../system/findings/finding.js';
 import type { Outcome } from '../system/outcome.js';
 import type { DatabaseStatus, HostStep, Unmet } from './protocol.js';
 
@@ -95,13 +96,13 @@ export class DatabaseChecks {
     };
   }
 
-  /** The warnings of a run without faults. @param hasClients whether built-in clients run, which have checks too. */
-  warnings(hasClients: boolean): readonly string[] {
+  /** The findings of a run without faults. @param hasClients whether built-in clients run, which have checks too. */
+  findings(hasClients: boolean): readonly Finding[] {
     const hasOnlyDefaults =
       !hasClients && Object.keys(this.orDefaults({})).length > 0 && this.#sum().looks.size === 0;
     return [
-      ...[...this.#known.values()].flatMap(({ status }) => status?.warnings?.() ?? []),
-      ...(hasOnlyDefaults ? [ONLY_DEFAULTS] : []),
+      ...[...this.#known.values()].flatMap(({ status }) => status?.findings?.() ?? []),
+      ...(hasOnlyDefaults ? [finding('only default properties', ONLY_DEFAULTS)] : []),
     ];
   }
 

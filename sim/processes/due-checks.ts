@@ -13,6 +13,7 @@ import {
   type View,
 } from '../system/check-runner.js';
 import { CHECK_KINDS, checksIn, type Check, type CheckKind } from '../system/checks.js';
+import { finding, type Finding } from '../system/findings/finding.js';
 import { thawedCopy } from '../system/freeze.js';
 import type { ToolContext } from '../system/run-listener.js';
 import type { Observed, ProgramChecks } from './observed.js';
@@ -20,7 +21,7 @@ import type { Environment } from './protocol.js';
 
 export type ChecksByKind = { readonly [Kind in CheckKind]?: ProgramChecks | undefined };
 
-/** The length of each list. A check that reads a longer one is given up, and counts as unchecked. */
+/** The length of each list. A check that reads a longer one is given up, which makes the run `unknown`. */
 export const MAX_OBSERVATIONS = 100_000;
 
 const LISTS = {
@@ -61,7 +62,7 @@ export class DueChecks {
     byKind: ChecksByKind,
     readonly env: Environment,
     readonly context: ToolContext,
-    readonly warn: (text: string) => void,
+    readonly report: (finding: Finding) => void,
   ) {
     this.#runner = new CheckRunner(context);
     this.#checks = CHECK_KINDS.flatMap((kind) => checksIn(kind, byKind[kind])).map((check) => ({
@@ -145,8 +146,12 @@ export class DueChecks {
       if (!this.#isGivenUp(check)) return check.result;
     }
     check.result = undefined;
-    this.warn(
-      `"${check.name}" is not checked to the end of a run, because it reads a list of more than ${MAX_OBSERVATIONS} items. Let the programs report less`,
+    this.report(
+      finding(
+        'a check is given up',
+        `"${check.name}" is not checked to the end of a run, because it reads a list of more than ${MAX_OBSERVATIONS} items. Let the programs report less`,
+        check.name,
+      ),
     );
     return true;
   }

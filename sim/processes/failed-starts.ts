@@ -4,6 +4,7 @@
  */
 
 import { oneLine } from '../story/rows.js';
+import { finding, type Finding } from '../system/findings/finding.js';
 import { receiveRequest } from '../world/turns.js';
 import { callAt, failureOf, nodeOf, type Failure, type PropertyBroken } from '../world/state.js';
 import type { HostWorld } from './clients.js';
@@ -83,9 +84,9 @@ export class FailedStarts {
     return last && failureOf(last, this.world.nowUs);
   }
 
-  warnings(): readonly string[] {
+  findings(): readonly Finding[] {
     return [...this.#warnings].flatMap(([node, text]) =>
-      this.#hosts.get(node)?.last === undefined ? text : [],
+      this.#hosts.get(node)?.last === undefined ? finding('a start fails', text) : [],
     );
   }
 

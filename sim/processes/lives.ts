@@ -6,6 +6,7 @@
  */
 
 import { many, oneLine } from '../story/rows.js';
+import { finding, type Finding } from '../system/findings/finding.js';
 import { readableLog } from './log-line.js';
 import { processEndOf } from './process-end.js';
 import type { HostStep } from './protocol.js';
@@ -30,6 +31,7 @@ export class Lives {
   #end: string | undefined;
   #lastError = '';
   #errors = 0;
+  #errorsAfterWork = 0;
   /** The number of consecutive futile starts. */
   #futile = 0;
   #longestFutileUs = 0;
@@ -88,10 +90,19 @@ export class Lives {
     return this.#end === undefined;
   }
 
-  /** The warnings at the end of a run without faults. */
-  warnings(): readonly string[] {
+  /** The findings at the end of a run without faults. Exits before the first work are left to `hasNeverRun`: a peer may be late. */
+  findings(): readonly Finding[] {
     if (!this.exitsOften) return [];
-    return [`${this.name} ends again and again without any fault (${this.#lastError})`];
+    const text = `${this.name} ends again and again without any fault (${this.#lastError})`;
+    return [
+      this.#errorsAfterWork < FUTILE_STARTS.atEnd
+        ? finding('a start fails', text)
+        : finding(
+            'a program exits often',
+            `${text}. Its log may show an error that it has caught`,
+            this.name,
+          ),
+    ];
   }
 
   /** @param sentAtMs for the answer to one request: when that was sent. Earlier log lines are left out. */
@@ -119,6 +130,7 @@ export class Lives {
     this.#end = how;
     const isError = processEndOf(how) === 'error';
     if (isError) [this.#lastError, this.#errors] = [how, this.#errors + 1];
+    if (isError && this.#hasWorked) this.#errorsAfterWork += 1;
     this.#futile = isError && !this.#hasWorked && afterUs < this.paceMs * 1_000 ? this.#futile + 1 : 0;
     this.#longestFutileUs = this.#futile === 0 ? 0 : Math.max(this.#longestFutileUs, afterUs);
   }

@@ -3,6 +3,7 @@
 import { mixText } from '../../core/data/digest.js';
 import { nameOf } from '../scenario/fault-kinds.js';
 import { oneLine } from '../story/rows.js';
+import { finding, type Finding } from '../system/findings/finding.js';
 import { fingerprint } from '../system/fingerprint.js';
 import type { RunContext } from '../system/system.js';
 import { countEffect, type FaultEffects } from '../world/fault-effects.js';
@@ -30,7 +31,7 @@ export class Observations {
   constructor(
     readonly watcher: Watching,
     readonly context: RunContext,
-    readonly warn: (text: string) => void,
+    readonly report: (finding: Finding) => void,
     readonly clientsHost: string | undefined,
   ) {}
 
@@ -68,9 +69,16 @@ export class Observations {
       case 'ServiceRequestReceived':
         this.#hasServiceRequests = true;
         return watcher.tell('requestReceived', this.#factOf(notice.request, process));
-      case 'Warning':
-        if (notice.unrecorded !== undefined) this.gap ??= `${process}: ${notice.text}`;
-        return this.warn(oneLine(notice.text, MAX_WARNING_CHARS));
+      case 'Warning': {
+        const { rule = 'the simulator differs from Node', unrecorded, text } = notice;
+        if (unrecorded !== undefined) this.gap ??= `${process}: ${text}`;
+        return this.report(
+          finding(
+            unrecorded === undefined ? rule : 'a call was not recorded',
+            oneLine(text, MAX_WARNING_CHARS),
+          ),
+        );
+      }
       case 'Reached':
         return context.reach(notice.goal);
       case 'Fact':
@@ -92,8 +100,11 @@ export class Observations {
   exchanged(exchange: HttpExchange): void {
     this.#hasExchanges = true;
     if (isJsonAsText(exchange))
-      this.warn(
-        `the answer to "${exchange.name}" is JSON, but its content-type is not. So its \`body\` is text, and has no fields`,
+      this.report(
+        finding(
+          'a body is not parsed',
+          `the answer to "${exchange.name}" is JSON, but its content-type is not. So its \`body\` is text, and has no fields`,
+        ),
       );
     this.watcher.tell('exchanged', exchange);
   }

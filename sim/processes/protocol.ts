@@ -12,6 +12,7 @@ import {
   type ProgramFault,
   type SessionFaultKind,
 } from '../scenario/fault.js';
+import type { Finding } from '../system/findings/finding.js';
 import type { ServiceNotice } from './outside-services.js';
 
 /** A packet of the simulated TCP, or a UDP datagram. @opaque */
@@ -116,6 +117,8 @@ export type Notice =
   /** A warning for the user. The run continues. */
   | {
       readonly type: 'Warning';
+      /** Without it, the simulator differs from Node, or a call was not recorded. */
+      readonly rule?: 'a body is not parsed' | 'a real secret is read' | 'a full disk ends a program';
       readonly text: string;
       /** An outside call that the recording has no answer for, such as `GET /plans/gold`. */
       readonly unrecorded?: string;
@@ -345,8 +348,8 @@ export interface DatabaseStatus {
   /** A description and a remedy for each open transaction, by its number. */
   openTransactions?(): ReadonlyMap<number, string>;
   evidence?(): DatabaseEvidence;
-  /** The warnings of a run without faults. */
-  warnings?(): readonly string[];
+  /** The findings of a run without faults. */
+  findings?(): readonly Finding[];
 }
 
 /** The kinds of fault that a host can be given. */

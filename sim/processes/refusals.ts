@@ -10,7 +10,6 @@ import { gapsInEvidence } from '../sweep/evidence.js';
 import type { Outcome, RequestCount } from '../system/outcome.js';
 import type { HttpExchange } from './clients.js';
 import type { Environment } from './protocol.js';
-import { seemsToExpectRefusal } from './released-spellings.js';
 import type { Watcher } from './watcher.js';
 
 const SUCCESSES = [200, 201, 202, 203, 204, 205, 206, 207];
@@ -60,12 +59,9 @@ export class Refusals {
       .filter((status) => status < 500);
     if (example === undefined || refusals.length === 0) return false;
     const { used, watch, env } = this;
-    const check: unknown = Reflect.get(used, 'exchanged');
-    if (typeof check !== 'function') return false;
-    const isReleased = refusals.some((status) => seemsToExpectRefusal(String(check), status));
+    if (typeof Reflect.get(used, 'exchanged') !== 'function') return false;
     return this.detach({ used, watch, env, example }, (copy, isExact) => {
       const watchers = [copy.used, newWatcher(copy.watch, copy.env)];
-      if (isReleased) return watchers.some((each) => rejectsSomeSuccess(each, copy.example));
       // A new watcher must agree, or the rejection depends on what has happened in this run.
       return watchers.every((each) => rejectsEverySuccess(each, copy.example)) && isExact();
     });
@@ -79,10 +75,6 @@ function newWatcher(watch: (env: Environment) => Watcher, env: Environment): Wat
     // It needs something that the copy lacks, so it confirms nothing.
     return {};
   }
-}
-
-function rejectsSomeSuccess(watcher: Watcher, refused: HttpExchange): boolean {
-  return SUCCESSES.some((status) => trySuccess(watcher, refused, status).isRejected);
 }
 
 function rejectsEverySuccess(watcher: Watcher, refused: HttpExchange): boolean {

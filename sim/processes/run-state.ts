@@ -2,7 +2,8 @@
 
 import type { Operation } from '../check/linearizability/history.js';
 import type { Scenario } from '../scenario/scenario.js';
-import { MAX_WARNINGS, type RequestCount } from '../system/outcome.js';
+import { addFindings, type Finding } from '../system/findings/finding.js';
+import type { RequestCount } from '../system/outcome.js';
 import type { ToolContext } from '../system/run-listener.js';
 import type { RunContext } from '../system/system.js';
 import type { Judgement } from '../workload/workload.js';
@@ -47,8 +48,8 @@ export interface ProcessRun {
   readonly context: ToolContext;
   /** The scenario has no fault at all. */
   readonly isCalm: boolean;
-  readonly warnings: Set<string>;
-  readonly warn: (text: string) => void;
+  readonly findings: () => readonly Finding[];
+  readonly report: (finding: Finding) => void;
   /** Tells the listener that a failure's detail has the user's own words. */
   readonly noteOfUser: (detail: string) => void;
   readonly describeHost: (node: number) => string;
@@ -81,9 +82,9 @@ export function openRun(
 ): ProcessRun {
   const { names, paceMs, watch, judge, monitors, clients: plan } = checks;
   const { inspector, accept, listener } = context;
-  const warnings = new Set<string>();
-  const warn = (text: string): void => {
-    if (warnings.size < MAX_WARNINGS) warnings.add(text);
+  let findings: readonly Finding[] = [];
+  const report = (each: Finding): void => {
+    if (!findings.some(({ text }) => text === each.text)) findings = addFindings([...findings, each]);
   };
   const goingOn = new GoingOn(accept, scenario, (node) => checks.faults[node - 1]?.includes('kill') === true);
   const fail = (broken: PropertyBroken): void => goingOn.hear(broken);
@@ -95,8 +96,8 @@ export function openRun(
   const createWatcher = watch ?? ((): Watcher => ({}));
   const made = createWatcher(scenario.settings);
   const refusals = new Refusals(made, createWatcher, scenario.settings, checks.detach);
-  const named = checks.named && new DueChecks(checks.named, scenario.settings, context, warn);
-  const watcher = new Watching(made, judge !== undefined, warn, failByUser, inspector, named);
+  const named = checks.named && new DueChecks(checks.named, scenario.settings, context, report);
+  const watcher = new Watching(made, failByUser, inspector, named);
   const lives = names.map((name) => new Lives(name, paceMs));
   const describeHost = (node: number, sentAtMs?: number): string => lives[node - 1]?.describe(sentAtMs) ?? '';
   const clientsHost = plan && names[plan.node - 1];
@@ -105,14 +106,14 @@ export function openRun(
     scenario,
     context,
     isCalm: scenario.faults.length === 0 && scenario.disk.failChance === 0,
-    warnings,
-    warn,
+    findings: () => findings,
+    report,
     noteOfUser,
     describeHost,
     goingOn,
     refusals,
     watcher,
-    observations: new Observations(watcher, context, warn, clientsHost),
+    observations: new Observations(watcher, context, report, clientsHost),
     deployments: new Deployments(scenario.calm.atMs, PACES_AFTER_FAULTS * paceMs),
     monitoring: new Map([...new Set(monitors)].map((monitor) => [monitor, monitor?.(context)])),
     lives,

@@ -1,9 +1,10 @@
 /** The result of a run of programs: whether it is done, why it has stalled, its verdict, and the evidence for that. */
 
 import { acceptedAs, firstUnaccepted } from '../system/accept.js';
+import { finding, type Finding } from '../system/findings/finding.js';
 import { addOutcomes, type Outcome, type RequestCounts } from '../system/outcome.js';
 import { LIVENESS, stalledBy } from '../system/stall.js';
-import { askJudge, warningOfSilence } from '../workload/judgement.js';
+import { askJudge } from '../workload/judgement.js';
 import type { Judgement } from '../workload/workload.js';
 import { failureBy, type Failure } from '../world/state.js';
 import { ANSWERS } from './clients.js';
@@ -15,7 +16,7 @@ const NO_DATA =
 const VALID: Judgement = { verdict: 'valid', failure: undefined };
 
 export function judgeRun(run: ProcessRun): Judgement {
-  const { context, mistake, watcher, isCalm, warnings, warn, noteOfUser } = run;
+  const { context, mistake, watcher, isCalm, report, noteOfUser } = run;
   const { judge } = run.checks;
   let judgement = VALID;
   const failure =
@@ -29,9 +30,8 @@ export function judgeRun(run: ProcessRun): Judgement {
       const given = judge && askJudge('judge', () => judge(wholeHistory(run)));
       if (given?.failure !== undefined) noteOfUser(given.failure.detail);
       if (given !== undefined) judgement = given;
-      else if (judge !== undefined) warn(warningOfSilence('judge'));
     }, context.nowUs());
-  if (isCalm && failure === undefined) for (const text of oddities(run)) warnings.add(text);
+  if (isCalm && failure === undefined) for (const each of oddities(run)) report(each);
   return failure === undefined ? judgement : { verdict: 'invalid', failure };
 }
 
@@ -73,13 +73,13 @@ function remainingWork(
 }
 
 export function outcomeOf(run: ProcessRun): Outcome {
-  const { refusals, warnings, failedStarts, tally, watcher, databases, breadth, goingOn } = run;
+  const { refusals, findings, failedStarts, watcher, databases, breadth, goingOn } = run;
   const { notes, judge } = run.checks;
   return refusals.marked(
     addOutcomes(
       {
         requests: requests(run),
-        warnings: [...warnings, ...(failedStarts?.warnings() ?? []), ...(tally?.warnings() ?? [])],
+        findings: [...findings(), ...(failedStarts?.findings() ?? [])],
         notes,
       },
       { judged: { ...watcher.judged(), ...(judge !== undefined && { judge: answered(run) }) } },
@@ -163,12 +163,12 @@ function requests(run: ProcessRun): RequestCounts {
   return own.sent === 0 ? {} : { '': { ...own, underFaults: ownUnderFaults ?? own, ...misses } };
 }
 
-/** Warnings for a run without faults. In other runs, the faults could explain these observations. */
-function oddities({ checks, lives, wire, databases }: ProcessRun): readonly string[] {
+/** The findings of a run without faults. In other runs, the faults could explain them. */
+function oddities({ checks, lives, wire, databases }: ProcessRun): readonly Finding[] {
   return [
-    ...lives.flatMap((each) => each.warnings()),
-    ...wire.closedPorts(),
-    ...databases.warnings(checks.clients !== undefined),
-    ...(checks.names.length > 1 && !wire.hasData ? [NO_DATA] : []),
+    ...lives.flatMap((each) => each.findings()),
+    ...wire.closedPorts().map((text) => finding('a port is closed', text)),
+    ...databases.findings(checks.clients !== undefined),
+    ...(checks.names.length > 1 && !wire.hasData ? [finding('no data is sent', NO_DATA)] : []),
   ];
 }

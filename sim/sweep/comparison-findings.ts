@@ -4,7 +4,7 @@ import { groupBy } from '../../core/collections/group-by.js';
 import { atMost } from '../story/rows.js';
 
 export interface Found {
-  /** `PROPERTY: PLACE`, as in `accept` and `failOn`. */
+  /** `PROPERTY: PLACE`, as in `accept`. */
   readonly name: string;
   readonly property: string;
   readonly level: 'fails' | 'warning';

@@ -5,6 +5,7 @@
 
 import { groupBy } from '../../core/collections/group-by.js';
 import { atMost, many } from '../story/rows.js';
+import { finding, type Finding } from '../system/findings/finding.js';
 import { byCause, headOf, namesOf, warningText, type Found, type Grouped } from './comparison-findings.js';
 
 /** The `profile` of a failure that the comparison has found. */
@@ -42,9 +43,7 @@ export interface ReplaySummary {
   readonly missing: readonly string[];
   /** Whether so many are missing that the others give no verdict. */
   readonly isTooFew: boolean;
-  /** Whether the system has the option `notReplayed`. */
-  readonly hasList: boolean;
-  /** The routes that do not replay and are not in that list, with their reasons. */
+  /** The routes that do not replay and are not in `notReplayed`, with their reasons. */
   readonly unlisted: Readonly<Record<string, string>>;
   /** The routes that replay, although one of their requests that wrote does not, with its reason. */
   readonly partly: Readonly<Record<string, string>>;
@@ -135,7 +134,7 @@ export function gapsOfComparison(summary: ComparisonSummary | undefined): readon
     return [
       `too few of the recorded routes that write replay. These do not: ${list(replay.missing)}. The lines "not compared" have the reasons, and sim/docs/request-replay.md the remedies`,
     ];
-  if (replay?.hasList === true && Object.keys(replay.unlisted).length > 0) return unlistedLines(replay);
+  if (replay !== undefined && Object.keys(replay.unlisted).length > 0) return unlistedLines(replay);
   if (summary.writing.length === 0)
     return [
       'no request of the comparison succeeded and changed stored data, so nothing was compared. Give it requests that write',
@@ -155,22 +154,26 @@ function unlistedLines({ unlisted }: ReplaySummary): readonly string[] {
   const entries = Object.entries(unlisted).map((entry) =>
     entry.map((text) => JSON.stringify(text)).join(': '),
   );
-  return entries.length === 0
-    ? []
-    : [
-        `some recorded routes do not replay. Make them work, run \`wavetank init --record\`, or give httpClients notReplayed: { ${list(entries)} }`,
-      ];
+  return [
+    `some recorded routes do not replay. Make them work, run \`wavetank init --record\`, or give httpClients notReplayed: { ${list(entries)} }`,
+  ];
 }
 
-function warningsOfReplay(replay: ReplaySummary | undefined): readonly string[] {
+function adviceOfReplay(replay: ReplaySummary | undefined): readonly Finding[] {
   if (replay === undefined) return [];
-  const { hasList, partly, needless } = replay;
+  const { partly, needless } = replay;
   return [
-    ...(hasList ? [] : unlistedLines(replay)),
-    ...failingLines(partly).map((text) => `only some of the recorded writes of these routes replay: ${text}`),
+    ...failingLines(partly).map((text) =>
+      finding('a route replays in part', `only some of the recorded writes of these routes replay: ${text}`),
+    ),
     ...(needless.length === 0
       ? []
-      : [`remove these from \`notReplayed\`, because they replay or were not recorded: ${list(needless)}`]),
+      : [
+          finding(
+            'an entry matches nothing',
+            `remove these from \`notReplayed\`, because they replay or were not recorded: ${list(needless)}`,
+          ),
+        ]),
   ];
 }
 
@@ -267,7 +270,11 @@ export function comparisonLines(
             `For all, give httpClients compare: { trials: ${overBudget.trials} }`,
         ]),
     ...atMost(
-      [...warningsOfReplay(summary.replay), ...summary.warnings, ...warningsOfBatches(summary)],
+      [
+        ...adviceOfReplay(summary.replay).map(({ text }) => text),
+        ...summary.warnings,
+        ...warningsOfBatches(summary),
+      ],
       MOST.warnings,
       'of the comparison in --json',
     ).map((text) => `warning: ${text}`),

@@ -96,23 +96,13 @@ export function findingsOfCounts(
 
 /** The advice that the runs have given, and that which follows from the counts. */
 export function warningsOf(outcome: Outcome, isThorough: boolean = false): readonly string[] {
-  return [
-    ...(outcome.warnings ?? []),
-    ...serverErrorsOf(outcome),
-    ...sortFindings(findingsOfCounts(outcome, isThorough)).warnings,
-  ];
+  return [...(outcome.warnings ?? []), ...sortFindings(findingsOfCounts(outcome, isThorough)).warnings];
 }
 
 function doubtsLeft({ doubts = {} }: Outcome): readonly string[] {
   return Object.keys(doubts)
     .filter((text) => doubts[text] === 0)
     .slice(0, MAX_WARNINGS);
-}
-
-function serverErrorsOf({ requests = {} }: Outcome): readonly string[] {
-  return Object.values(requests).flatMap(({ serverError }) =>
-    serverError === undefined ? [] : `without any fault, ${indented(serverError)}`,
-  );
 }
 
 function findingsOfRequest(named: Named): readonly Finding[] {
@@ -159,7 +149,7 @@ export function linesOfRun(outcome: Outcome & { readonly costs?: Costs }): reado
     ...(outcome.costs === undefined ? [] : [`costs      ${costsLine(outcome.costs)}`]),
     ...(outcome.notes ?? []),
     ...requestLines(outcome),
-    ...warningLines([...(outcome.warnings ?? []), ...serverErrorsOf(outcome)]),
+    ...warningLines(outcome.warnings),
   ];
 }
 

@@ -24,8 +24,6 @@ export interface RequestCount extends Successes {
   readonly isRefusalExpected?: true;
   /** The number of runs that skipped this final request, because it needs the answer of an earlier request and that was missing. */
   readonly skipped?: number;
-  /** An example of a status of 500 or above in a run without any fault. */
-  readonly serverError?: string;
 }
 
 /** The counts by the name of the request. The requests of a user's own clients have the empty name. */
@@ -138,8 +136,6 @@ export function addRequests(a: RequestCount, b: RequestCount): RequestCount {
     ...(misses && { misses: inOrder(misses) }),
     ...(statuses && { statuses }),
     ...(a.skipped !== undefined && b.skipped !== undefined && { skipped: a.skipped + b.skipped }),
-    ...(a.serverError !== undefined &&
-      b.serverError !== undefined && { serverError: firstOf(a.serverError, b.serverError) }),
   };
 }
 

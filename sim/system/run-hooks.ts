@@ -11,7 +11,7 @@ import { followSchedule } from '../schedule/follow.js';
 import { fingerprint } from './fingerprint.js';
 import { createClients, startClients } from '../workload/clients.js';
 import type { FurtherRounds } from '../workload/further-rounds.js';
-import { askJudge, warningOfSilence } from '../workload/judgement.js';
+import { askJudge } from '../workload/judgement.js';
 import type { Client, Clients, Load } from '../workload/load.js';
 import type { Judgement, Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
@@ -60,7 +60,6 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
   let onStart: ((node: number) => void) | undefined;
   let judged: Judgement | undefined;
   let progress: ProgressCheck | undefined;
-  let isSilent = false;
   let due: WhoAnswers['who'] | undefined;
   let probed: WhoAnswers | undefined;
   const breadth = new MachineBreadth(scenario, assumes, paceMs);
@@ -108,8 +107,8 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
       history(),
     ]);
     const failure = failureBy(() => {
-      judged = askJudge('clients.judge', () => workload?.judge?.(history()));
-      isSilent = judged === undefined;
+      if (workload?.judge !== undefined)
+        judged = askJudge('clients.judge', () => workload.judge?.(history()));
     }, context.nowUs());
     if (failure !== undefined) return { verdict: 'invalid', failure };
     if (judged?.failure === undefined) return judged ?? VALID;
@@ -223,12 +222,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
           ? { doubts: { [NO_LASTING]: Number((world?.lasting?.condition.type ?? 'load') !== 'load') } }
           : {},
         breadth.outcome(workload && (workload.judge !== undefined || workload.converged !== undefined)),
-        hasJudge
-          ? {
-              judged: { [workload.checks]: seen },
-              warnings: isSilent ? [warningOfSilence('clients.judge')] : [],
-            }
-          : {},
+        hasJudge ? { judged: { [workload.checks]: seen } } : {},
       );
     },
     costs: () => meter.measured().costs,

@@ -4,6 +4,9 @@ import { expect, it } from 'vitest';
 import { httpService, postgres, redis } from '../../runtime-node/processes/index.js';
 import { reportRun } from '../../runtime-node/simulator/sweep/explain.js';
 import { inOwnTask } from '../../runtime-node/support/own-task.js';
+import { reportFailure, type FailureReport } from '../../sim/story/report.js';
+import { chooseProfile } from '../../sim/system/choose-profile.js';
+import { runSystem } from '../../sim/system/run.js';
 import { findingsOfComparison } from '../../sim/sweep/comparison-summary.js';
 import { failureText } from '../../sim/story/report-text.js';
 import { ASK, compare, POOL, systemOf, type Service } from '../runtime-node/simulator/comparison/support.js';
@@ -49,11 +52,12 @@ it.each([
   ['checks both', CHECKED, false],
 ])('a request that %s of its call, and deletes the row', async (_, handling, isForgotten) => {
   const { found } = await compared(dropping(handling), {
-    clients: { strict: true, idempotent: ['api POST /drop'] },
+    clients: { idempotent: ['api POST /drop'] },
   });
 
-  expect(found.includes('warning forgotten call')).toBe(isForgotten);
-  expect(found.join()).not.toContain('fails');
+  expect(found.filter((each) => each.startsWith('fails'))).toEqual(
+    isForgotten ? ['fails forgotten call'] : [],
+  );
 });
 
 it('a failed call gives no further warning about a row that a job removes', async () => {
@@ -74,10 +78,7 @@ it('a repeated call fails, and its report offers `idempotent`', async () => {
   expect(story).toMatch(/^cause +a call before the commit: api is called at \S+, but the write to a at /m);
 });
 
-it.each([
-  [true, 'fails race'],
-  [false, 'warning race'],
-])('a request races with itself on a similar row, with strict %s', async (strict, finding) => {
+it('a request races with itself on a similar row', async () => {
   const code = `const take = (id) => async () => { if ((await q('select from a where n = 1 and id <> $1', id)).length > 0) throw 409; await q('update a set n = 1 where id = $1', id); };
     serve({ 'POST /a/1': take(1), 'POST /a/3': take(3) });`;
   const add = [
@@ -88,10 +89,9 @@ it.each([
 
   const { found } = await compared(code, {
     lines: [{ tables: { a: { add } } }, post('/a/1')],
-    clients: { strict },
   });
 
-  expect(found).toEqual([finding]);
+  expect(found).toEqual(['fails race']);
 });
 
 it.each([
@@ -101,20 +101,20 @@ it.each([
   const code = `const ask = (body) => fetch('http://api/ask', { method: 'POST', body })${CHECKED};
     serve({ 'GET /a': () => ask('${body}'), 'POST /a': () => ask('rights').then(() => q('insert into b default values')) });`;
 
-  const { found } = await compared(code, { clients: { strict: true } });
+  const { found } = await compared(code);
 
   expect(found.includes('fails half done')).toBe(fails);
 });
 
 it.each([
-  ['ignores it', '.catch(() => {})', ['warning swallowed error']],
+  ['ignores it', '.catch(() => {})', ['fails swallowed error']],
   ['goes back to a savepoint', ".catch(() => q('rollback to s'))", []],
   ['passes it on', '', []],
 ])('a write in a transaction has an error, and the service %s', async (_, handling, findings) => {
   const code = `serve({ 'POST /a': () => tx(async (q) => {
     await q('update a set n = n + 1'); await q('savepoint s'); await q('insert into b default values')${handling}; }) });`;
 
-  expect((await compared(code, { clients: { strict: true } })).found).toEqual(findings);
+  expect((await compared(code)).found).toEqual(findings);
 });
 
 it.each([
@@ -134,7 +134,6 @@ it.each([
   const { found } = await compared(code, {
     hosts: { cache: await redis({ faults: [] }) },
     lines,
-    clients: { strict: true },
   });
 
   expect([...new Set(found)]).toEqual(findings);
@@ -173,15 +172,28 @@ it.each([
     setInterval(() => q("update b set since = now() where since is null or since < now() - interval '2 hours' returning id").then(([job]) => job && work(job.id)).catch(() => {}), 5000);
     serve({ 'POST /a': () => q('insert into b default values') });`;
 
-  expect((await compared(code, { clients: { failOn: ['overtaken job'] } })).found).toEqual(findings);
+  expect((await compared(code)).found).toEqual(findings);
 });
 
 it('what a request creates is gone in the next trial', async () => {
   const code = `serve({ 'POST /a': () => tx(async (q) => { await q('create sequence if not exists s'); await q('update a set n = n + 1'); }) });`;
 
   expect((await compared(code, { clients: { compare: { trials: 1 } } })).found).toEqual([
-    'warning error in overlap',
+    'fails error in overlap',
   ]);
+});
+
+it('recorded rows that cannot be loaded leave a run without a verdict', async () => {
+  const lines = [{ tables: { a: { add: [{ id: 1, n: 'no number' }] } } }, post('/a')];
+  const code = `${POOL} serve({ 'POST /a': () => q('update a set n = n + 1') });`;
+  const system = await systemOf(folder, { hosts: { db }, lines, code });
+
+  const report = await inOwnTask(() => runSystem(system, chooseProfile(system, 'calm').storm(1)));
+
+  expect(report).toMatchObject({
+    verdict: 'unknown',
+    findings: [{ rule: 'the recorded tables are not loaded' }],
+  });
 });
 
 it('a story has the job that has done the harm', async () => {
@@ -251,9 +263,17 @@ it('if the rows are right, the remedy names the read of the table that is writte
   const lines = [{ tables: { a: { add: [{ id: 1, n: 0 }] }, b: { add: [{ id: 7 }] } } }, post('/a')];
   const accept = { 'half done': 'it has two commits' };
 
-  const { story } = await compared(code, { lines, accept, clients: { failOn: ['both succeed'] } });
+  const system = await systemOf(folder, { hosts: { db, api }, lines, accept, code: `${POOL} ${code}` });
+  const stories: string[] = [];
 
-  expect(await story()).toMatch(/^cause +a stale read: A reads b /m);
+  await compare(system, {
+    onWarning(_, scenario) {
+      stories.push(failureText(reportFailure(system, scenario) as FailureReport));
+      return undefined;
+    },
+  });
+
+  expect(stories).toContainEqual(expect.stringMatching(/^cause +a stale read: A reads b /m));
 });
 
 const BOTH = "await q('update a set n = n + 1'); await q('insert into b default values')";
@@ -285,5 +305,5 @@ it.each([
     await q("${atStart}"); serve({ async 'POST /a'() { ${work}; } });`;
   const lines = [{ tables: { a: { add: [1, 2].map((id) => ({ id, n: 0, name: null })) } } }, post('/a')];
 
-  expect((await compared(code, { lines, clients: { strict: true } })).found).toEqual(findings);
+  expect((await compared(code, { lines })).found).toEqual(findings);
 });

@@ -28,16 +28,12 @@ const EVERY =
   'const every = (ms, work) => setTimeout(() => work().catch(() => {}).then(() => every(ms, work)), ms);';
 const LOST_UPDATE = `await q('update a set n = $1', (await q('select n from a'))[0].n + 1);`;
 
-async function compared(
-  code: string,
-  { variant = '', strict = true, paths = ['/a'], before = [] as object[] } = {},
-) {
+async function compared(code: string, { variant = '', paths = ['/a'], before = [] as object[] } = {}) {
   const lines = [...before, ...paths.map((path) => ({ method: 'POST', path }))];
   const plain = await systemOf(folder, {
     hosts: { db },
     lines,
     code: `${POOL} ${EVERY} ${code}`,
-    clients: { strict },
   });
   const system = variant === '' ? plain : chooseVariant(plain, variant);
   const result = await compare(system);
@@ -50,14 +46,12 @@ const worker = (lease: string, work: string) => `every(5000, async () => {
   });
   serve({ 'POST /a': () => q('insert into jobs default values') });`;
 
-it('finds a job that nobody takes up again, and only warns a released system', async () => {
+it('finds a job that nobody takes up again', async () => {
   const code = worker('1 year', '');
 
   const { keys, findings, system } = await compared(code);
-  const released = await compared(code, { strict: false });
 
-  expect([keys, released.keys]).toEqual([['half done: POST /a'], []]);
-  expect(released.text).toMatch(/^warning: POST \/a: the process dies in a background job.*strict: true/m);
+  expect(keys).toEqual(['half done: POST /a']);
   const [{ failure, scenario }] = findings as [(typeof findings)[number]];
   expect(failureText(await inOwnTask(() => reportRun(failure, scenario, system)))).toMatch(
     /update jobs set state = 'taken'.*SIGKILL/s,

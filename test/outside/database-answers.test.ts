@@ -199,7 +199,7 @@ describe.each(Object.entries(VALKEYS))('%s', (name, server) => {
   it.each(['always', 'everysec'])(
     'gives the same hashes in any order and on any thread, with appendfsync %s',
     async (appendfsync) => {
-      const options = { server, settings: { appendfsync, 'lazyfree-lazy-expire': 'yes' } };
+      const options = { server, settings: { appendonly: true, appendfsync, 'lazyfree-lazy-expire': 'yes' } };
 
       await expectSameHashes(`${name}-${appendfsync}`, `valkey(${JSON.stringify(options)})`, CHAOS.valkey);
     },

@@ -434,13 +434,17 @@ it('has both kinds in one system, with the same run when the programs are in a w
   expect(await Promise.resolve().then(run)).toEqual(await inOwnTask(run));
 });
 
+const SYNCING = { appendonly: true, appendfsync: 'always', save: '' };
+
 describe.each(Object.entries(VALKEYS))('%s', (_, server) => {
   it.each([
-    ['a power cut', {}, crash(), ':3'],
-    ['a kill, if it never syncs', { appendfsync: 'no' }, crash({ signal: 'SIGKILL' }), ':3'],
-    ['a power cut, if it never syncs', { appendfsync: 'no' }, crash(), ':1'],
-    ['a restart without a file', { appendonly: false }, crash({ signal: 'SIGTERM' }), ':1'],
-    ['a failover', {}, crash({ signal: 'SIGKILL', lostMs: 700 }), ':2'],
+    ['a kill, by default', {}, crash({ signal: 'SIGKILL' }), ':1'],
+    ['a restart, by default', {}, crash({ signal: 'SIGTERM' }), ':3'],
+    ['a power cut, if it syncs', SYNCING, crash(), ':3'],
+    ['a kill, if it never syncs', { ...SYNCING, appendfsync: 'no' }, crash({ signal: 'SIGKILL' }), ':3'],
+    ['a power cut, if it never syncs', { ...SYNCING, appendfsync: 'no' }, crash(), ':1'],
+    ['a restart without a file', { save: '' }, crash({ signal: 'SIGTERM' }), ':1'],
+    ['a failover', SYNCING, crash({ signal: 'SIGKILL', lostMs: 700 }), ':2'],
   ])('keeps through %s what it should', async (_name, settings, fault, next) => {
     const text = `${WITH_VALKEY} for (const atMs of [500, 1_500, 5_000]) await until(atMs), say(await ask('incr a'));`;
 

@@ -18,6 +18,7 @@ function swept(routes: string, paths: readonly string[], checks = '') {
   const system = readFileSync(join(cwd, 'wavetank.system.mjs'), 'utf8')
     .replace(/httpService\(.*/, "recordedService('requests.jsonl', 'api', { faults: [] }),")
     .replace('httpService', 'recordedService')
+    .replace('clients: 1', "clients: 1, notReplayed: { 'POST /c': 'its call was not recorded' }")
     .replace("name: 'shop',", `name: 'shop', ${checks}`);
   write('wavetank.system.mjs', system);
   serve(`serve({ ${routes} });`);

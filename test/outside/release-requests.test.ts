@@ -1,4 +1,4 @@
-/** `test/project/release/requests` is a project with the files that `init` of release 0.4.0 wrote there. Those of later releases are in the folders of their commits. They keep their verdicts. */
+/** `test/project/release/requests` is a project with the files that `init` of release 0.4.0 wrote there. Those of later releases are in the folders of their commits. After the upgrade step, they keep their verdicts. */
 
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
@@ -20,9 +20,11 @@ const RELEASES = [
 function sweep({
   files,
   hasRace,
+  isUpgraded = true,
 }: {
   readonly files: string;
   readonly hasRace: boolean;
+  readonly isUpgraded?: boolean;
 }): SpawnSyncReturns<string> {
   const cwd = writeProject({
     'node_modules/wavetank': `-> ${ROOT}`,
@@ -32,6 +34,9 @@ function sweep({
     cpSync(join(ROOT, 'test/project/release/requests', folder), cwd, { recursive: true });
   const app = join(cwd, 'app.js');
   writeFileSync(app, readFileSync(app, 'utf8').replace('HAS_RACE = false', `HAS_RACE = ${hasRace}`));
+  const system = join(cwd, 'wavetank.system.mjs');
+  if (isUpgraded)
+    writeFileSync(system, readFileSync(system, 'utf8').replace(/^ *(strict|failOn): .*\n/gm, ''));
   return spawnSync(process.execPath, [MAIN, ...SWEEP], { cwd, encoding: 'utf8' });
 }
 
@@ -51,4 +56,11 @@ it.each(RELEASES)('the files of release $release find a race', ({ files }) => {
 
   expect(status, stdout + stderr).toBe(1);
   expect(stdout).toContain('race: POST /orders');
+});
+
+it('the files of release 0.7.0 are refused with their upgrade step', () => {
+  const { status, stderr } = sweep({ files: 'edcd616c', hasRace: false, isUpgraded: false });
+
+  expect(status).not.toBe(0);
+  expect(stderr).toContain('httpClients: delete `strict` and `failOn` from its options');
 });

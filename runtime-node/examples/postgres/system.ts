@@ -20,7 +20,6 @@ export const system = defineProcesses({
     server: await program(new URL('./server.ts', import.meta.url), { env }),
     clients: httpClients({
       url: 'http://server:3000',
-      serverErrors: 'fail',
       requests: {
         deposit: {
           method: 'POST',

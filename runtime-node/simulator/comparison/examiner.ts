@@ -5,9 +5,10 @@ import {
   type Conclusion,
   type Examiner,
   type Failing,
+  type Level,
 } from '../../../sim/comparison/experiment.js';
 import { staleReadsOf } from '../../../sim/comparison/stale-reads.js';
-import { headlineOf, severityOf, type Verdict } from '../../../sim/comparison/verdict.js';
+import { headlineOf, isBroken, severityOf } from '../../../sim/comparison/verdict.js';
 import type { Knowledge, RequestStep, Trial } from '../../../sim/scenario/comparison.js';
 import { acceptedAs, type FailureOptions } from '../../../sim/system/accept.js';
 
@@ -15,10 +16,10 @@ import { acceptedAs, type FailureOptions } from '../../../sim/system/accept.js';
 export interface Suspect {
   readonly trial: Trial;
   readonly property: string;
-  readonly level: Verdict['level'];
+  readonly level: Level;
   readonly text: string;
   readonly routes: string;
-  /** The routes, and the columns of a limited race. */
+  /** The routes, and the columns of a limited race. For a crash, the place of its exception. */
   readonly place: string;
   readonly tables: readonly string[];
   readonly stale?: readonly (readonly string[])[];
@@ -37,8 +38,8 @@ export interface Examined extends Omit<Conclusion, 'failings' | 'warnings'> {
 }
 
 export interface Judging extends FailureOptions {
-  readonly isStrict: boolean;
-  readonly failOn: readonly string[];
+  /** The property of the warning whose scenario runs. It fails there, so that it gets a story. */
+  readonly warning?: string | undefined;
 }
 
 /** The place of a race with more wrong columns names their tables. */
@@ -58,12 +59,14 @@ export function routesOf(
 }
 
 export function examinerFor(
-  { accept, isStrict, failOn }: Judging,
+  { accept, warning }: Judging,
   steps: readonly RequestStep[],
   knowledge: Knowledge,
   isFresh: boolean,
 ): { readonly examiner: Examiner; readonly sum: (conclusion: Conclusion) => Examined } {
   const accepted = new Set<string>();
+  const levelFor = ({ verdict }: Failing): Level =>
+    isBroken(verdict) || verdict.property === warning ? 'fails' : 'warning';
   function suspectOf(failing: Failing): Suspect {
     const { trial, verdict } = failing;
     const { property, tables, limited } = verdict;
@@ -71,12 +74,12 @@ export function examinerFor(
     const names =
       limited &&
       (limited.columns.length > MAX_COLUMNS ? `values in ${tables.join(', ')}` : limited.columns.join(', '));
-    const place = names === undefined ? routes : `${routes} (${names})`;
+    const place = verdict.place ?? (names === undefined ? routes : `${routes} (${names})`);
     const stale = staleReadsOf(failing);
     return {
       trial,
       property,
-      level: verdict.level,
+      level: levelFor(failing),
       text: headlineOf(verdict),
       routes,
       place,
@@ -86,18 +89,15 @@ export function examinerFor(
       isShared: isShared(failing),
     };
   }
-  function levelOf(failing: Failing): Verdict['level'] | undefined {
+  function levelOf(failing: Failing): Level | undefined {
     const { property, level, routes, place } = suspectOf(failing);
     const [name] = [place, routes].flatMap(
       (each) => acceptedAs(accept, { property, detail: '', place: each }) ?? [],
     );
     if (name !== undefined) return void accepted.add(name);
-    const isRaised = [property, `${property}: ${routes}`, `${property}: ${place}`].some((each) =>
-      failOn.includes(each),
-    );
-    return isRaised ? 'fails' : level;
+    return level;
   }
-  const examiner: Examiner = { ...knowledge, noise: new Set(knowledge.noise), isFresh, isStrict, levelOf };
+  const examiner: Examiner = { ...knowledge, noise: new Set(knowledge.noise), isFresh, levelOf };
   return {
     examiner,
     sum: ({ failings, warnings, ...rest }) => ({

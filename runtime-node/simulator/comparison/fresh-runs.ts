@@ -58,8 +58,7 @@ export function decide(
     known.set(name, run(Array<Trial>(isOrder ? REPEATS + 1 : 1).fill(trial)));
     return known.get(name)?.[round];
   }
-  const failOn = judging.failOn.concat(warning ?? []);
-  const { examiner, sum } = examinerFor({ ...judging, failOn }, steps, knowledge, true);
+  const { examiner, sum } = examinerFor({ ...judging, warning }, steps, knowledge, true);
   const asking = examine(experiment, examiner, first, only);
   let next = asking.next();
   while (next.done !== true) {

@@ -5,6 +5,7 @@
  */
 
 import type { HostWorld } from '../../../sim/processes/clients.js';
+import { finding, type Finding } from '../../../sim/system/findings/finding.js';
 import { drawOne, streamOf } from '../../../sim/world/chance.js';
 import type { Prepared } from '../programs/http/requests.js';
 import type { Result } from '../programs/http/sender.js';
@@ -14,6 +15,7 @@ import { structureOf } from './json.js';
 import { headersAfter, loggedIn, type Headers, type Login } from './login.js';
 import { Questions, StateError } from './questions.js';
 import { shouldWrite, wasAccepted } from './replay.js';
+import { routeOf } from './routes.js';
 import { runScript, type Script } from './script.js';
 import { LOGIN, withOtherKey } from './steps.js';
 import { Tables } from './tables.js';
@@ -30,6 +32,14 @@ const PERMANENT_CLASSES = new Set(['22', '23', '42', 'P0']);
 const UNIQUE_FIELDS = /("(?:e-?mail|user_?name|slug|sku)"\s*:\s*")([^"\\]+)/gi;
 
 type Wire = Prepared['wire'];
+
+export interface Recording {
+  readonly file: RequestFile;
+  readonly postgres: readonly number[];
+  readonly login: Login | undefined;
+  readonly healthPath: string | undefined;
+  readonly notReplayed: Readonly<Record<string, string>>;
+}
 
 interface Client {
   sent: number;
@@ -76,17 +86,14 @@ export class RecordedLoad {
   #loadedValues: ReadonlySet<unknown> | undefined;
 
   constructor(
-    readonly file: RequestFile,
+    readonly recording: Recording,
     seed: number,
     readonly world: HostWorld,
-    postgres: readonly number[],
-    readonly warn: (text: string) => void,
-    readonly login?: Login,
-    readonly healthPath?: string,
+    readonly report: (finding: Finding) => void,
   ) {
-    this.#requests = requestsOfSeed(file, seed);
+    this.#requests = requestsOfSeed(recording.file, seed);
     this.#questions = new Questions(world);
-    this.#unloaded = new Set(this.#requests[0]?.tables === undefined ? [] : postgres);
+    this.#unloaded = new Set(this.#requests[0]?.tables === undefined ? [] : recording.postgres);
   }
 
   /** Returns whether the probe (data that a host reports to the simulator) answers a query that loads the tables, and handles it if so. */
@@ -132,12 +139,25 @@ export class RecordedLoad {
       const varied = isVaried ? vary(wire) : wire;
       return { ...varied, headers: loggedIn(varied.headers, request.status, own.login) };
     };
-    return { ...preparedOf(request, own.answers, adapt), hear };
+    const route = routeOf(request);
+    const recorded = { route, isKnown: (status: number | undefined) => this.#isKnown(route, status) };
+    return { ...preparedOf(request, own.answers, adapt), hear, recorded };
+  }
+
+  #isKnown(route: string, status: number | undefined): boolean {
+    const { file, notReplayed } = this.recording;
+    if (status === undefined || status < 500) return false;
+    return (
+      Object.hasOwn(notReplayed, route) ||
+      file.sequences.some(({ requests }) =>
+        requests.some((each) => each.status === status && routeOf(each) === route),
+      )
+    );
   }
 
   /** Undefined once the client has logged in. A login that has failed begins again. */
   #nextOfLogin(own: Client): Prepared | undefined {
-    const { login } = this;
+    const { login } = this.recording;
     if (login === undefined || own.login !== undefined) return undefined;
     if (own.loginAnswers.length === login.requests.length) {
       const headers = headersAfter(login, own.loginAnswers);
@@ -158,8 +178,9 @@ export class RecordedLoad {
    * requests have changed the rows that it needs. So without `healthPath` this picks a plain request, or else `GET /`.
    */
   check(): Prepared {
-    const [plain] = this.healthPath === undefined ? plainRequests(this.file) : [];
-    const request = plain ?? { method: 'GET', path: this.healthPath ?? '/', headers: {} };
+    const { file, healthPath } = this.recording;
+    const [plain] = healthPath === undefined ? plainRequests(file) : [];
+    const request = plain ?? { method: 'GET', path: healthPath ?? '/', headers: {} };
     return {
       ...preparedOf(request, []),
       hear: ({ status }) => void (this.hasAnswered ||= status !== undefined),
@@ -185,7 +206,12 @@ export class RecordedLoad {
         // Only an error in the data or the schema is permanent. Other errors come from injected faults, so the next attempt may
         // succeed.
         if (!PERMANENT_CLASSES.has(error.sqlState?.slice(0, 2) ?? '')) return;
-        this.warn(`the recorded tables cannot be loaded: ${error.message}. Record the requests again`);
+        this.report(
+          finding(
+            'the recorded tables are not loaded',
+            `the recorded tables cannot be loaded: ${error.message}. Record the requests again`,
+          ),
+        );
       }
       this.#unloaded.delete(node);
     }

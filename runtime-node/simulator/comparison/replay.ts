@@ -162,20 +162,15 @@ export function summarizeReplay(
   );
   const writing = [...new Set(requests.filter(shouldWrite).map(routeOf))];
   const missing = writing.filter((route) => missed.has(route));
-  // A request without a recorded status may never have worked. It counts only in a system that lists its exceptions.
-  const hasWorked = (route: string): boolean =>
-    notReplayed !== undefined || expectedOf((missed.get(route) as Visit).step).status !== undefined;
-  const lost = missing.filter(hasWorked).length;
   const known = new Set(requests.map(routeOf));
   return {
     replayed: replayed.size,
     writing: replayed.size + missing.length + writing.filter((route) => !sent.has(route)).length,
     missing,
-    isTooFew: lost > 0 && (notReplayed === undefined ? lost > replayed.size : lost >= replayed.size),
-    hasList: notReplayed !== undefined,
+    isTooFew: missing.length > 0 && missing.length >= replayed.size,
     unlisted: Object.fromEntries(
       [...missed]
-        .filter(([route]) => hasWorked(route) && !Object.hasOwn(notReplayed ?? {}, route))
+        .filter(([route]) => !Object.hasOwn(notReplayed, route))
         .map(([route, visit]) => [route, reasonOfMiss(visit)]),
     ),
     partly: Object.fromEntries(
@@ -183,7 +178,7 @@ export function summarizeReplay(
         missed.has(visit.step.route) ? [] : [[visit.step.route, reasonOfMiss(visit)]],
       ),
     ),
-    needless: Object.keys(notReplayed ?? {}).filter(
+    needless: Object.keys(notReplayed).filter(
       (route) => !missed.has(route) && (sent.has(route) || !known.has(route)),
     ),
   };

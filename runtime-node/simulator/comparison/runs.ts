@@ -12,15 +12,18 @@
 import { assert } from '../../../core/machine/assert.js';
 import type { Outcome } from '../../../sim/comparison/outcome.js';
 import type { HostWorld } from '../../../sim/processes/clients.js';
+import { THROWS } from '../../../sim/processes/host-failure.js';
 import type { Environment } from '../../../sim/processes/protocol.js';
 import type { ProcessSystem } from '../../../sim/processes/system.js';
 import type { ComparisonJob } from '../../../sim/scenario/comparison.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { SAME_TWICE } from '../../../sim/sweep/report.js';
+import { firstUnaccepted } from '../../../sim/system/accept.js';
+import { finding } from '../../../sim/system/findings/finding.js';
 import { fingerprint } from '../../../sim/system/fingerprint.js';
 import type { Report } from '../../../sim/system/run.js';
 import { EPOCH_MS } from '../../../sim/world/clock.js';
-import { PropertyBroken } from '../../../sim/world/state.js';
+import { PropertyBroken, type Failure } from '../../../sim/world/state.js';
 import type { Examined, Judging } from './examiner.js';
 import { decide, type Decision, type KnownOutcomes } from './fresh-runs.js';
 import { watchIdle, type Watched } from './idle.js';
@@ -67,6 +70,7 @@ const MAX_KNOWN = 16;
 export function beginComparison(runner: Runner, scenario: Scenario<Environment>, job: ComparisonJob): Hooks {
   const decision = job.type === 'experiment' ? decideWithCache(runner, scenario, job) : undefined;
   let service: Service | undefined;
+  let endUs = 0;
   const decided: JobResult | undefined =
     decision &&
     (decision.examined === undefined
@@ -125,7 +129,7 @@ export function beginComparison(runner: Runner, scenario: Scenario<Environment>,
     startClients(world) {
       if (result !== undefined) return;
       service = new Service(world, runner.hosts, runner.options);
-      runScript(world, work(world), (done) => (result = done));
+      runScript(world, work(world), (done) => ([result, endUs] = [done, world.nowUs]));
     },
     unfinished: () => Number(result === undefined),
     settled: () => true,
@@ -136,7 +140,9 @@ export function beginComparison(runner: Runner, scenario: Scenario<Environment>,
         decision?.broken === undefined || result?.examined === undefined,
         () => `the comparison has found "${decision?.broken?.property}", but its run ends without a failure`,
       );
-      return { verdict: 'valid', failure: undefined };
+      // `init` only asks which requests replay.
+      const failure = runner.options.isBrief === true ? undefined : crashOfTour(result?.tour, runner, endUs);
+      return { verdict: failure === undefined ? 'valid' : 'invalid', failure };
     },
     checked: () => ({ [SERIAL_ORDERS]: isChecked() }),
     operations: () => ({ asked: 0, answered: 0 }),
@@ -146,9 +152,9 @@ export function beginComparison(runner: Runner, scenario: Scenario<Environment>,
         result?.problem ?? 'the requests of this scenario no longer succeed and write. Run the sweep again';
       return {
         compared: result,
-        warnings: isChecked()
-          ? (examined?.warnings.map(({ text }) => text) ?? [])
-          : [`nothing was compared: ${reason}`],
+        findings: isChecked()
+          ? (examined?.warnings.map(({ property, text }) => ({ rule: property, text })) ?? [])
+          : [finding('nothing was compared', `nothing was compared: ${reason}`)],
         ...(examined?.accepted[0] !== undefined && {
           accepted: Object.fromEntries(examined.accepted.map((name) => [name, 1])),
         }),
@@ -156,6 +162,17 @@ export function beginComparison(runner: Runner, scenario: Scenario<Environment>,
     },
     finalHash: () => fingerprint(result?.examined ?? null),
   };
+}
+
+/** The tour goes on after a crash, because the plan needs all its requests. */
+function crashOfTour(tour: Tour | undefined, { accept }: Judging, atUs: number): Failure | undefined {
+  const failures = (tour?.visits ?? []).flatMap(({ outcome: { crash, isDiscarded, requests } }) => {
+    if (crash === undefined || isDiscarded === true) return [];
+    const { method, path } = requests[0] ?? {};
+    const detail = `${crash.detail}\nThe request was ${method} ${path}, without an overlap or a fault.`;
+    return { property: THROWS, detail, place: crash.place, atUs };
+  });
+  return firstUnaccepted(accept, failures, (each) => each);
 }
 
 function digestOf(outcome: Outcome | undefined): number {

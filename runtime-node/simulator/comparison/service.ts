@@ -5,6 +5,7 @@
  * and idle, and it ends abandoned transactions. A client has one request at a time, because answers and statements name only the client.
  */
 
+import type { Outcome } from '../../../sim/comparison/outcome.js';
 import { assert } from '../../../core/machine/assert.js';
 import { QUICK_JOB_MS } from '../../../sim/comparison/plan.js';
 import type { HostWorld } from '../../../sim/processes/clients.js';
@@ -62,6 +63,7 @@ export class Service {
   periodMs = 0;
   /** The last uncaught exception. */
   exception: string | undefined;
+  crash: Outcome['crash'];
   /** The first outside call of the present trial that the recording has no answer for. */
   unrecorded: string | undefined;
   /** The last request of each client. */
@@ -259,8 +261,8 @@ export class Service {
   }
 
   /**
-   * Handles a notice of a host. An uncaught exception only counts as an interrupted request here, and the process is restarted.
-   * The sweep's seeds report such exceptions, and also the broken properties of Postgres hosts.
+   * Handles a notice of a host. After an uncaught exception the process is restarted, so that the other trials can go on, and the
+   * outcome of the trial has the crash. The sweep's seeds report the broken properties of Postgres hosts.
    */
   #handleNotice(node: number, host: string, notice: Notice): void {
     this.stores.hearNotice(host, notice);
@@ -279,6 +281,10 @@ export class Service {
     )
       this.tell(node, { type: 'Restart' }, START.pollMs);
     if (notice.type !== 'Failed') return;
+    if (notice.property === THROWS) {
+      const { place = host, message } = brokenBy(host, notice);
+      this.crash = { place, detail: message };
+    }
     if (notice.property === THROWS || (this.isExploring && !this.hosts.postgres.includes(node))) {
       this.exception = oneLine(notice.detail.split('\n', 1).join(), MAX_EXCEPTION_CHARS);
       this.tell(node, { type: 'Restart' }, START.pollMs);

@@ -30,7 +30,7 @@ export interface ComparisonOptions {
   readonly requests: readonly NamedRequest[];
   readonly recording: RequestFile | undefined;
   readonly login?: Login | undefined;
-  readonly notReplayed?: Readonly<Record<string, string>> | undefined;
+  readonly notReplayed: Readonly<Record<string, string>>;
   /**
    * Which kinds of requests a sweep compares. If the list is empty, sweeps skip the comparison, but saved comparison scenarios
    * still run.
@@ -38,8 +38,6 @@ export interface ComparisonOptions {
   readonly sources: readonly ('recorded' | 'requests')[];
   readonly ignore: readonly string[];
   readonly idempotent: readonly string[];
-  readonly isStrict: boolean;
-  readonly failOn: readonly string[];
   /** Set by `init`, which only asks which requests replay. Its tours need neither source lines nor repeats. */
   readonly isBrief?: boolean;
   readonly trials: number;

@@ -62,15 +62,7 @@ export function withComparison(
       const run = (other: Scenario<Environment>): ReturnType<typeof runSystem> =>
         withOwnHosts(() => runSystem(system, other));
       return beginComparison(
-        {
-          hosts,
-          options,
-          known,
-          run,
-          isStrict: options.isStrict,
-          failOn: options.failOn,
-          ...(accept && { accept }),
-        },
+        { hosts, options, known, run, ...(accept && { accept }) },
         scenario,
         withPrivateValues(scenario.comparison, options),
       );

@@ -8,6 +8,7 @@ import { footprintOf, succeeds } from '../../../sim/comparison/outcome.js';
 import { STEPS_PER_SEQUENCE, type Visit } from '../../../sim/comparison/plan.js';
 import type { RequestStep, StepTable } from '../../../sim/scenario/comparison.js';
 import { oneLine } from '../../../sim/story/rows.js';
+import { finding, type Finding } from '../../../sim/system/findings/finding.js';
 import { SCHEMA_FILE } from '../requests/format.js';
 import { replays, shouldSucceed } from './replay.js';
 import type { Script } from './script.js';
@@ -192,7 +193,7 @@ export function untriedOfTours(tours: readonly Tour[]): readonly string[] {
   return names === '' ? [] : [`the tables ${names}, because the service makes them after its start`];
 }
 
-export function warningsOfTours(tours: readonly Tour[]): readonly string[] {
+export function adviceOfTours(tours: readonly Tour[]): readonly Finding[] {
   const lacked = [...new Set(tours.flatMap((tour) => tour.lacked))];
   const aged = tours
     .flatMap(({ visits }) => visits)
@@ -207,19 +208,27 @@ export function warningsOfTours(tours: readonly Tour[]): readonly string[] {
     tours.every((tour) => Object.hasOwn(tour.unmatched, entry)),
   );
   return [
-    ...unmatched.map(
-      ([entry, hint]) =>
+    ...unmatched.map(([entry, hint]) =>
+      finding(
+        'an entry matches nothing',
         `"${entry}" in \`ignore\` matches no table, column, key or outside service.${hint === '' ? '' : ` Did you mean "${hint}"?`}`,
+      ),
     ),
     ...(lacked.length === 0
       ? []
       : [
-          `the recording has rows for ${oneLine(lacked.join(', '), MAX_NAMES_CHARS)}, which the database lacks. Check the schema, or record again`,
+          finding(
+            'the schema differs from the recording',
+            `the recording has rows for ${oneLine(lacked.join(', '), MAX_NAMES_CHARS)}, which the database lacks. Check the schema, or record again`,
+          ),
         ]),
     ...(aged === undefined
       ? []
       : [
-          `the schema may be older than the code, because Postgres says: ${oneLine(aged, MAX_NAMES_CHARS)}. \`wavetank init --record\` renews ${SCHEMA_FILE}`,
+          finding(
+            'the schema differs from the recording',
+            `the schema may be older than the code, because Postgres says: ${oneLine(aged, MAX_NAMES_CHARS)}. \`wavetank init --record\` renews ${SCHEMA_FILE}`,
+          ),
         ]),
   ];
 }

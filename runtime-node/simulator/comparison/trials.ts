@@ -181,10 +181,10 @@ export class Trials {
     const { traffic, world } = service;
     const fromMs = this.#wallMs();
     traffic.log = [];
-    service.exception = undefined;
+    service.exception = service.crash = undefined;
     const observed = yield* steering.act(trial, calls);
     yield* service.awaitStart();
-    const { exception } = service;
+    const { exception, crash } = service as Service;
     const error = traffic.log.find(({ sent, request }) => request !== undefined && sent.error !== undefined)
       ?.sent.error;
     const log = [...traffic.log];
@@ -195,6 +195,7 @@ export class Trials {
       fromMs,
       isReached: true,
       ...(exception !== undefined && { exception }),
+      ...(crash !== undefined && { crash }),
       ...(error !== undefined && { sqlError: error.message, sqlState: error.code }),
       ...observed,
       ...(yield* this.#look(trial, position, steering)),

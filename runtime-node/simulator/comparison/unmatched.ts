@@ -1,36 +1,23 @@
-/** The entries of `failOn` and `idempotent` that have no effect, because they name nothing in the service. */
+/** The entries of `idempotent` that have no effect, because they name nothing in the service. */
 
 import type { Visit } from '../../../sim/comparison/plan.js';
 import { closestName } from '../../../sim/scenario/shape.js';
-import { routesOf } from './examiner.js';
-
-/** Such an entry could hide a failure, so it makes the verdict `unknown`. */
-export function unmatchedFailOn(failOn: readonly string[], routes: readonly string[]): readonly string[] {
-  return failOn.flatMap((entry) => {
-    const place = /: (.*)/s.exec(entry)?.[1];
-    if (place === undefined) return [];
-    const named = [...new Set(routes)].filter((route) => place.includes(route));
-    const places = named.flatMap((route, step) => [
-      `${route} with a job`,
-      ...named.map((_, other) => routesOf({ calls: [{ step }, { step: other }] }, (at) => named[at])),
-    ]);
-    return places.some((each) => place === each || place.startsWith(`${each} (`))
-      ? []
-      : `"${entry}" in \`failOn\` matches no route of the requests. ${adviceFor(place, routes)}`;
-  });
-}
+import { finding, type Finding } from '../../../sim/system/findings/finding.js';
 
 export function unmatchedIdempotent(
   idempotent: readonly string[],
   visits: readonly Visit[],
-): readonly string[] {
+): readonly Finding[] {
   const called = visits
     .flatMap(({ outcome }) => outcome.statements)
     .flatMap(({ kind, shape }) => (kind === 'call' ? shape : []));
   return idempotent
     .filter((entry) => !called.includes(entry))
-    .map(
-      (entry) => `"${entry}" in \`idempotent\` matches no call without faults. ${adviceFor(entry, called)}`,
+    .map((entry) =>
+      finding(
+        'an entry matches nothing',
+        `"${entry}" in \`idempotent\` matches no call without faults. ${adviceFor(entry, called)}`,
+      ),
     );
 }
 

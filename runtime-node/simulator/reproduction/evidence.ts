@@ -2,7 +2,7 @@
 
 import type { Outcome } from '../../../sim/comparison/outcome.js';
 import { isLog, isLogin, journalsIn } from '../../../sim/comparison/side-data.js';
-import { failsByDefault } from '../../../sim/comparison/verdict.js';
+import { isPlainFailure } from '../../../sim/comparison/verdict.js';
 import type { Trial } from '../../../sim/scenario/comparison.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { runSystem } from '../../../sim/system/run.js';
@@ -24,8 +24,15 @@ export interface Evidence {
   readonly ignored: readonly string[];
 }
 
-/** The warnings that leave wrong data for good. */
-const WITH_WRONG_DATA = ['torn rows', 'mixed orders', 'forgotten call', 'failed call', 'ignored write'];
+/** The other findings that leave wrong data for good. */
+const WITH_WRONG_DATA = [
+  'torn rows',
+  'mixed orders',
+  'forgotten call',
+  'failed call',
+  'ignored write',
+  'unconfirmed write',
+];
 
 /** @throws NotCovered */
 export function evidenceOf(system: AnySystem, scenario: Scenario): Evidence {
@@ -86,7 +93,7 @@ function whyNotCovered({ property, tables, trial }: Suspect, serial: Outcome): s
   if (kinds.includes('command')) return 'its requests use Valkey or Redis';
   if (kinds.includes('mail')) return 'its requests send mail over SMTP';
   if (reads !== undefined) return "it is about a cache in the service's memory";
-  if (tables.length === 0 || !(failsByDefault(property) || WITH_WRONG_DATA.includes(property)))
+  if (tables.length === 0 || !(isPlainFailure(property) || WITH_WRONG_DATA.includes(property)))
     return `a script compares the rows at the end, and this "${property}" does not show there`;
   if (andAt !== undefined || (type === 'overlap' && at === undefined))
     return 'it needs more than one hold of one request';

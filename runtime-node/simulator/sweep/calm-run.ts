@@ -5,7 +5,7 @@
 
 import { failureOfSeed, type SweepPlan } from '../../../sim/sweep/report.js';
 import { formOf } from '../../../sim/system/form-of.js';
-import type { Outcome, RequestCounts } from '../../../sim/system/outcome.js';
+import type { Outcome } from '../../../sim/system/outcome.js';
 import { runSystem } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { inOwnTask } from '../../support/own-task.js';
@@ -16,8 +16,6 @@ export interface CalmRun {
   readonly warnings: readonly string[];
   readonly findings?: NonNullable<Outcome['findings']>;
   readonly notes?: readonly string[];
-  /** The server errors that this run's requests got. All counts are 0, because only the seeds' requests are counted. */
-  readonly requests?: RequestCounts;
   /** The accepted failures, each with the count 0, because this run is not a seed. */
   readonly accepted?: Readonly<Record<string, number>>;
   readonly finding?: Finding;
@@ -41,8 +39,7 @@ export async function runCalm(
   const { warnings = [], findings = [], notes = [] } = report;
   const accepted = Object.fromEntries(Object.keys(report.accepted ?? {}).map((name) => [name, 0]));
   const failure = failureOfSeed({ report, rechecked: false, divergence: undefined });
-  if (failure?.verdict !== 'invalid')
-    return { warnings, findings, requests: serverErrorsIn(report.requests), accepted };
+  if (failure?.verdict !== 'invalid') return { warnings, findings, accepted };
   const { judgeCalmFailure } = sweepHooksOf(system);
   const judged = await judgeCalmFailure?.(system, { failure, report, scenario }, keepGoing);
   const endsSweep = judged?.endsSweep ?? false;
@@ -52,15 +49,4 @@ export async function runCalm(
     endsSweep,
     finding: { failure: { ...(judged?.failure ?? failure), profile: calm.name }, report, scenario },
   };
-}
-
-/** Keeps only the server errors, with zero counts. All request names stay, in their order. */
-function serverErrorsIn(requests: RequestCounts = {}): RequestCounts {
-  if (Object.values(requests).every(({ serverError }) => serverError === undefined)) return {};
-  return Object.fromEntries(
-    Object.entries(requests).map(([name, { group, serverError }]) => [
-      name,
-      { sent: 0, succeeded: 0, ...(group && { group }), ...(serverError !== undefined && { serverError }) },
-    ]),
-  );
 }

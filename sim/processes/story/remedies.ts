@@ -33,6 +33,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   'retry doubles': [callBeforeCommit, twoCommits],
   'answered but not done': [notAwaited],
   'ignored write': [notAwaited],
+  'unconfirmed write': [notAwaited],
 };
 
 export function remedyFor(

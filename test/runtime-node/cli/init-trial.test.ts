@@ -146,7 +146,6 @@ const replayed = (succeeded: number, lacked: string[] = []) => ({
       replayed: succeeded,
       missing: [],
       isTooFew: false,
-      hasList: true,
       unlisted: {},
       partly: {},
       needless: [],

@@ -163,7 +163,7 @@ it('init writes its files for a service that does not start, and shows its log',
 
   expect(init.text).toMatch(/^Not ready: .*There is no production build.*`pnpm run build`/);
   expect(init.text).toMatch(/exit code 1.*\n.*\n +There is no production build\.\n.*\n.*`pnpm run build`/);
-  expect(init.status).toBe(0);
+  expect(init.status).toBe(3);
   expect(existsSync(join(cwd, 'wavetank.system.mjs'))).toBe(true);
 });
 

@@ -29,7 +29,7 @@ it.each<[string, (count: number) => Changes, Changes, string | undefined]>([
       trial: { type: 'overlap', start: { step: 0 }, calls: [{ step: 0 }, { step: 0 }] },
       outcome: leaving(1),
       references: [{ name: 'A then B', outcome: serial, answers: serial.answers }],
-      verdict: { level: 'fails', property: 'race', tables: Object.keys(changesOf(1)) },
+      verdict: { property: 'race', tables: Object.keys(changesOf(1)) },
     },
     { noise: new Set(), unread: [], bookkeeping: ['users.calls'] },
   );
@@ -50,7 +50,7 @@ it.each([
         trial: { type, start: { step: 0 }, calls: [] },
         outcome: outcome([200], { pay: { kind: 'calls', key: [], removed: [], added } }),
         references: [],
-        verdict: { level: 'fails', property: 'done twice', tables: ['pay'] },
+        verdict: { property: 'done twice', tables: ['pay'] },
       },
       { noise: new Set(), unread: [], bookkeeping: [] },
     );
@@ -71,7 +71,7 @@ it('a table fits 120 columns with its indent, and shows where long values differ
       trial: { type: 'overlap', start: { step: 0 }, calls: [{ step: 0 }, { step: 0 }] },
       outcome: leaving(1),
       references: [{ name: 'A then B', outcome: leaving(2), answers: [] }],
-      verdict: { level: 'fails', property: 'race', tables: ['t', 'u'] },
+      verdict: { property: 'race', tables: ['t', 'u'] },
     },
     { noise: new Set(), unread: [], bookkeeping: [] },
   );
@@ -89,7 +89,7 @@ it('a table counts all new rows if a line has one more', () => {
       trial: { type: 'overlap', start: { step: 0 }, calls: [{ step: 0 }, { step: 0 }] },
       outcome: leaving('a', 'b'),
       references: [{ name: 'A then B', outcome: leaving('a'), answers: [] }],
-      verdict: { level: 'fails', property: 'race', tables: ['t'] },
+      verdict: { property: 'race', tables: ['t'] },
     },
     { noise: new Set(), unread: [], bookkeeping: [] },
   );

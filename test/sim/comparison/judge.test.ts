@@ -3,7 +3,14 @@ import { judgeFault } from '../../../sim/comparison/judge-fault.js';
 import { judgeJob } from '../../../sim/comparison/judge-job.js';
 import { judgeRace } from '../../../sim/comparison/judge-race.js';
 import { noiseBetween } from '../../../sim/comparison/repeats.js';
-import { NOT_DONE, ONCE, TWICE, type Rules, type Verdict } from '../../../sim/comparison/verdict.js';
+import {
+  isBroken,
+  NOT_DONE,
+  ONCE,
+  TWICE,
+  type Rules,
+  type Verdict,
+} from '../../../sim/comparison/verdict.js';
 import type { Changes, Outcome, TableChange } from '../../../sim/comparison/outcome.js';
 import { differingTables, viewOf } from '../../../sim/comparison/rows.js';
 import type { Trial } from '../../../sim/scenario/comparison.js';
@@ -11,7 +18,7 @@ import { inserted, NOW_MS, outcome, statement, updated } from './outcomes.js';
 
 const RULES: Rules = { noise: new Set(), unread: [], bookkeeping: [] };
 const levelOf = (verdict: Verdict | undefined): string =>
-  verdict?.level === 'fails' ? verdict.property : (verdict?.level ?? 'passes');
+  isBroken(verdict) ? verdict.property : verdict === undefined ? 'passes' : 'warning';
 const n = (value: number, kind?: TableChange['kind']): TableChange => updated({ n: 0 }, { n: value }, kind);
 const rows = (count: number, kind?: TableChange['kind']): TableChange =>
   inserted(Array<object>(count).fill({}) as never, kind);
@@ -110,7 +117,7 @@ describe('a race', () => {
     ],
     [
       'an error without effect',
-      'warning',
+      'error in overlap',
       [[500, 200], { t: n(1) }],
       [OK, { t: n(2) }],
       undefined,
@@ -119,7 +126,7 @@ describe('a race', () => {
     ],
     [
       'an error that is reported to an outside service',
-      'warning',
+      'error in overlap',
       [[500, 200], { t: n(1), alerts: rows(1, 'calls') }],
       [OK, { t: n(2) }],
       undefined,
@@ -238,7 +245,7 @@ describe('a fault', () => {
     ['a part that the retry commits', 'half done', [500, 200], [0, 0], [2, 1]],
     ['a part that the retry mends', 'warning', [500, 200], [1, 0], [1, 1]],
     ['success without the work', 'answered but not done', [200], [0, 0]],
-    ['success without a second write', 'warning', [200], [1, 0]],
+    ['success without a second write', 'ignored write', [200], [1, 0]],
     ['202 without the work', 'warning', [202], [0, 0]],
     ['success with the work twice', 'done twice', [200], [2, 2]],
     ['a missing row of a log', 'passes', [0, 200], [1, 0], [2, 1], { sideData: ['u'] }],
@@ -249,30 +256,6 @@ describe('a fault', () => {
       [1, 0],
       [2, 1],
       { other: 'audit_log' },
-    ],
-    [
-      'that row in a released system',
-      'passes',
-      [0, 200],
-      [1, 0],
-      [2, 1],
-      { other: 'audit_log', isLenient: true },
-    ],
-    [
-      'that row, if a request decides on it',
-      'half done',
-      [0, 200],
-      [1, 0],
-      [2, 1],
-      { other: 'audit_log', isLenient: true, decisive: ['audit_log'] },
-    ],
-    [
-      'surplus bookkeeping',
-      'warning',
-      [500, 200],
-      [0, 1],
-      [1, 2],
-      { bookkeeping: ['u'], decisive: ['u'], isLenient: true },
     ],
     ['a surplus row that nothing reads', 'warning', [500, 200], [0, 1], [1, 2], { unread: ['u'] }],
     ['a second charge', 'half done', [500, 200], [0, 1], [1, 2], { kind: 'calls' }],
@@ -398,7 +381,7 @@ describe('a lost write', () => {
 
   it.each([
     [['update t', 'insert u'], 'answered but not done'],
-    [['insert u', 'update t'], 'warning'],
+    [['insert u', 'update t'], 'ignored write'],
   ])('that is ignored among %j, and skipped in a repeat: %s', (shapes, level) => {
     const whole = (statuses: number[]) =>
       outcome(statuses, { t: n(1), u: rows(1) }, { statements: shapes.map((shape) => statement(shape)) });
@@ -427,7 +410,7 @@ describe('a lost write', () => {
 
   it.each([
     ['Ann', 'answered but not done'],
-    ['Bob', 'warning'],
+    ['Bob', 'ignored write'],
   ])('of the name Ann beside a row without it, if the request has %s: %s', (name, level) => {
     const requests = [{ method: 'POST', path: '/', body: JSON.stringify({ name }), login: '' }];
     const once = outcome([200], { t: inserted([{ name: 'Ann' }]), u: rows(1) }, { requests });

@@ -119,7 +119,7 @@ it('the worst race of an experiment comes first', () => {
   ]);
 });
 
-it('a released system gets a warning where a name has excused it', () => {
+it('the name of a table excuses nothing', () => {
   const logging: Route[] = [
     {
       method: 'POST',
@@ -132,10 +132,6 @@ it('a released system gets a warning where a name has excused it', () => {
   const named = { ...PLAIN, tables: ['a', 'audit_log'] };
 
   expect(findingsOf(logging, named).failures).toContain('half done 0 3');
-  expect(findingsOf(logging, named, false)).toEqual({
-    failures: [],
-    warnings: [expect.stringContaining('With `strict: true`, this fails')],
-  });
 });
 
 it('as an exception, a table that five routes only append to gives a warning', () => {

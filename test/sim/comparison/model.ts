@@ -4,7 +4,7 @@ import { examine } from '../../../sim/comparison/experiment.js';
 import { knowledgeOf } from '../../../sim/comparison/knowledge.js';
 import type { Changes, Outcome, Statement } from '../../../sim/comparison/outcome.js';
 import { planExperiments } from '../../../sim/comparison/plan.js';
-import { headlineOf, severityOf } from '../../../sim/comparison/verdict.js';
+import { headlineOf, isBroken, severityOf } from '../../../sim/comparison/verdict.js';
 import type { Call, Trial } from '../../../sim/scenario/comparison.js';
 import { outcome, statement } from './outcomes.js';
 
@@ -123,7 +123,7 @@ function outcomeOf(
 }
 
 /** The failures of all experiments, the worst of each first, as `PROPERTY ROUTE SEVERITY`. A route is given by its index. */
-export function findingsOf(routes: readonly Route[], names: Names, isStrict = true) {
+export function findingsOf(routes: readonly Route[], names: Names) {
   const run = (trial: Trial, round: number) =>
     outcomeOf(routes, names, trial, () => 1_000 * (round + 1) + (trial.at ? 500 : 0));
   const visits = routes.map(({ method }, number) => ({
@@ -138,8 +138,7 @@ export function findingsOf(routes: readonly Route[], names: Names, isStrict = tr
         ...knowledge,
         noise: new Set(),
         isFresh: false,
-        isStrict,
-        levelOf: ({ verdict }) => verdict.level,
+        levelOf: ({ verdict }) => (isBroken(verdict) ? 'fails' : 'warning'),
       });
       let next = asking.next();
       while (next.done !== true) next = asking.next(run(next.value.trial, next.value.round));

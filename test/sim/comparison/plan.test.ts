@@ -5,6 +5,7 @@ import { knowledgeOf } from '../../../sim/comparison/knowledge.js';
 import { MAX_POINTS } from '../../../sim/comparison/points.js';
 import type { Outcome } from '../../../sim/comparison/outcome.js';
 import { planExperiments, type Plan, type Visit } from '../../../sim/comparison/plan.js';
+import { isBroken } from '../../../sim/comparison/verdict.js';
 import {
   comparisonLines,
   gapsOfComparison,
@@ -141,8 +142,7 @@ describe('an experiment', () => {
         unread: [],
         bookkeeping: [],
         isFresh: true,
-        isStrict: true,
-        levelOf: ({ verdict }) => verdict.level,
+        levelOf: ({ verdict }) => (isBroken(verdict) ? 'fails' : 'warning'),
       },
       first,
     );
@@ -192,7 +192,7 @@ describe('an experiment', () => {
   });
 
   it.each([
-    [200, undefined],
+    [200, 'ignored write'],
     [500, 'half done'],
   ])('takes a write as best effort if its loss gets the status 200: with %i, %s', (status, property) => {
     const statements = ['update t', 'update u'].map((shape) => statement(shape));
@@ -207,8 +207,7 @@ describe('an experiment', () => {
         unread: [],
         bookkeeping: [],
         isFresh: false,
-        isStrict: true,
-        levelOf: ({ verdict }) => verdict.level,
+        levelOf: ({ verdict }) => (isBroken(verdict) ? 'fails' : 'warning'),
       },
     );
     function answer({ fault, at, calls: sent }: Trial): Outcome {

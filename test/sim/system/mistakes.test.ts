@@ -100,10 +100,12 @@ describe('a machine', () => {
     expect(() => system.deployment?.machine(nodeId(1), 1)).toThrow(remedy);
   });
 
-  it('warns of a judge that returns nothing', () => {
-    const { verdict, warnings } = calmRun(machineWith({ clients: { ask, judge: () => undefined } }));
+  it('fails with a judge that returns nothing', () => {
+    const { failure } = calmRun(machineWith({ clients: { ask, judge: () => undefined } }));
 
-    expect([verdict, warnings]).toEqual(['valid', [expect.stringContaining('returned nothing')]]);
+    expect(failure?.detail).toContain(
+      "clients.judge returns undefined, but must return { verdict: 'valid' }",
+    );
   });
 
   it('fails at the step in which an actor returns a promise', () => {

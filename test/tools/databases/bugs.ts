@@ -88,6 +88,8 @@ export async function systemWith(
       server: service,
       clients: httpClients({
         url: 'http://server',
+        // The service answers so if Postgres aborts a transaction.
+        serverErrors: 'allow',
         requests: {
           work: ({ unique, draw }) => ({ method: 'POST', path: `/${unique}/${draw(fc.constantFrom(1, 2))}` }),
         },

@@ -20,7 +20,7 @@ import { BUILD_NOTE, buildNext, builtConfigOf, usesNext } from './next-build.js'
 import { exists, moveAway, replace } from './old-files.js';
 import { askForEntry, completedEntry } from './own-entry.js';
 import { manifestOf, namesIn, readProject, textIn } from './project.js';
-import { headlineOf, installCommands, reasonsOf, reportTrial, trialLines } from './report.js';
+import { headlineOf, installCommands, reasonsOf, reportTrial, setExitCode, trialLines } from './report.js';
 import { filesOf, outsideHostsOf, reasonsOfRequests, testedBefore, type Requests } from './request-files.js';
 import { askOnTerminal, asksToRecord, gatherRequests, type RequestFlags } from './requests.js';
 import { RUNNERS } from './runner.js';
@@ -106,7 +106,7 @@ export function initCommand(): Command {
     )
     .addHelpText(
       'after',
-      '\nIt runs the service in the simulator to correct its guesses. It creates a system file, a test, and the files of the recorded requests and schema. It changes no other. If the service does not start, it also creates wavetank.entry.mjs for you to complete. If the system file exists, --record and --from replace only the recorded files.\n\nExit codes: 0 created (also if that run fails), 1 the project cannot be used or has such a file, 2 bad arguments.\n\nExamples:\n  wavetank init --record\n  wavetank init --from openapi.yaml',
+      '\nIt runs the service in the simulator to correct its guesses. It creates a system file, a test, and the files of the recorded requests and schema. It changes no other. If the service does not start, it also creates wavetank.entry.mjs for you to complete. If the system file exists, --record and --from replace only the recorded files.\n\nExit codes: 0 created, 1 the project cannot be used or has such a file, 2 bad arguments, 3 created, but that run fails.\n\nExamples:\n  wavetank init --record\n  wavetank init --from openapi.yaml',
     )
     .action(async (folder: string, flags: InitFlags, command: Command) => {
       if ((flags.port ?? 0) > 65_535) refuseArguments(command, '--port wants a number from 1 to 65535');
@@ -234,6 +234,7 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
     { files: names, entry, port: port.number, runner, reasons, next, trial },
     printable(lines.join('\n')),
   );
+  setExitCode(trial);
 }
 
 function askerFor({ json }: JsonFlag): typeof askOnTerminal | undefined {

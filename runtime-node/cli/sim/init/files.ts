@@ -4,7 +4,6 @@
  */
 
 import { inspect } from 'node:util';
-import { LIKELY_BUGS } from '../../../../sim/comparison/verdict.js';
 import { REQUESTS_FILE, SCHEMA_FILE } from '../../../simulator/requests/format.js';
 import { sealed, UNEDITED } from '../../../simulator/requests/seal.js';
 import { GOES_ON } from '../new-files.js';
@@ -210,8 +209,6 @@ function recordedClients(guess: Guess, replay: Replay | undefined): readonly str
     ...(replay === undefined
       ? ['      // notReplayed: {}, // `wavetank init --retry` prints them.']
       : option('notReplayed', replay.routes.unlisted)),
-    '      strict: true, // Also fails on findings that rest on a judgement, such as a job that nobody takes up again.',
-    `      failOn: [${LIKELY_BUGS.map(literal).join(', ')}], // These warnings fail too.`,
     "      // ignore: ['audit_log', 'users.last_seen_at'], // Tables and columns that may differ.",
     '    }),',
     '  },',
@@ -220,8 +217,6 @@ function recordedClients(guess: Guess, replay: Replay | undefined): readonly str
 
 function ownClients(guess: Guess): readonly string[] {
   return [
-    "      serverErrors: 'fail', // A status from 500 without any fault is a bug.",
-    '      overlap: true, // The properties must also hold while a client has several open requests.',
     '      // retries: 2, // As your real clients do. A repeated request must not take effect twice.',
     '      // `requests` are all that is tested. Add those that change data.',
     '      requests: {',

@@ -16,7 +16,7 @@ import { guessProject } from './guess.js';
 import { replace } from './old-files.js';
 import { askForEntry, completedEntry } from './own-entry.js';
 import { readProject, textIn } from './project.js';
-import { headlineOf, reportTrial, trialLines } from './report.js';
+import { headlineOf, reportTrial, setExitCode, trialLines } from './report.js';
 import { furtherEdits, guessOfEdited, loadEdited } from './trial/edited.js';
 import { makeTrial } from './trial/trial.js';
 
@@ -47,4 +47,5 @@ export async function retry(folder: string, system: string | undefined, flags: J
     trial.result === 'works' ? ['Search for bugs:', `  ${project.tool.exec} wavetank sim`] : [],
   ];
   printResult(flags, { trial, edits }, printable(lines.flat().join('\n')));
+  setExitCode(trial);
 }

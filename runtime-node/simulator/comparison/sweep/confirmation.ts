@@ -162,7 +162,7 @@ class Confirmation {
   #joinReported(suspect: Suspect, at: number): boolean {
     const { reported } = this.context;
     const mayBeSame =
-      suspect.severity > SEVERITY.warning && (suspect.isShared || suspect.trial.type === 'fault');
+      suspect.severity > SEVERITY.other && (suspect.isShared || suspect.trial.type === 'fault');
     const isCovered = reported.covers(suspect) || (this.#failed.has(at) && mayBeSame);
     if (!isCovered && reported.firstLike(suspect) === undefined) return false;
     if (!isCovered) this.#findings.push(reported.add(suspect));

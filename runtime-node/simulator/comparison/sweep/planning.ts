@@ -4,11 +4,12 @@ import { succeeds } from '../../../../sim/comparison/outcome.js';
 import { planExperiments, writes, type Plan } from '../../../../sim/comparison/plan.js';
 import type { ComparisonSummary } from '../../../../sim/sweep/comparison-summary.js';
 import { atMost } from '../../../../sim/story/rows.js';
+import { finding } from '../../../../sim/system/findings/finding.js';
 import { RECORDED } from '../recorded-load.js';
 import { neverSucceeded, summarizeReplay } from '../replay.js';
 import type { ComparisonOptions } from '../settings.js';
-import { untriedOfTours, warningsOfTours } from '../tour.js';
-import { unmatchedFailOn, unmatchedIdempotent } from '../unmatched.js';
+import { untriedOfTours, adviceOfTours } from '../tour.js';
+import { unmatchedIdempotent } from '../unmatched.js';
 import type { Difference } from '../../sweep/git.js';
 import { outsideOf } from './changes/outside.js';
 import { selectRoutes } from './changes/routes.js';
@@ -89,13 +90,18 @@ function summarizePlan(
         .map((route) => `${route} at all, because of the budget`),
     ],
     warnings: [
-      ...warningsOfTours(tours),
+      ...adviceOfTours(tours),
       ...(unsent.length === 0 ? unmatchedIdempotent(options.idempotent, visits) : []),
       ...(unwatched !== undefined && tours.length > 0
-        ? [`slow background jobs take no part, because the idle service could not be watched: ${unwatched}`]
+        ? [
+            finding(
+              'slow jobs are not compared',
+              `slow background jobs take no part, because the idle service could not be watched: ${unwatched}`,
+            ),
+          ]
         : []),
-    ],
-    problems: problems.length > 0 ? problems : unmatchedFailOn(options.failOn, [...sent, ...routes]),
+    ].map(({ text }) => text),
+    problems,
     batches: {},
   };
 }

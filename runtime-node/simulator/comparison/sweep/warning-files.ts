@@ -39,7 +39,6 @@ function storyOf(system: AnySystem, scenario: Scenario, name: string, again: str
   const commands = [
     { label: 'again', command: again },
     { label: 'if known', command: `accept: { ${entry}: 'the reason' }` },
-    { label: 'if a bug', command: `give httpClients  failOn: [${entry}]` },
   ];
   return reportText({ ...report, commands }, 'warning', false);
 }

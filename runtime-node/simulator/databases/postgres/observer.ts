@@ -9,6 +9,7 @@ import type {
   Unmet,
 } from '../../../../sim/processes/protocol.js';
 import { fromBytes } from '../../../../sim/protocols/postgres-wire.js';
+import { finding, type Finding } from '../../../../sim/system/findings/finding.js';
 import type { Client, Conversation, Life, Observer } from '../database.js';
 import { WAIT } from '../records.js';
 import { PID_BASE, SIGNALS, type ServerProcess } from '../scheduler.js';
@@ -163,13 +164,15 @@ export class PostgresObserver implements Observer, Audience {
     };
   }
 
-  warnings(): readonly string[] {
-    if (this.#transactions === 0) return [NO_STATEMENT];
+  findings(): readonly Finding[] {
+    if (this.#transactions === 0) return [finding('a database gets no statement', NO_STATEMENT)];
     return this.#properties
       .alwaysMet()
-      .map(
-        (name) =>
+      .map((name) =>
+        finding(
+          'a query always has a row',
           `without any fault, eventually "${name}" gave a row at all times. A count always does: select a condition in its place`,
+        ),
       );
   }
 

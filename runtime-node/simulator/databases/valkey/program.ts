@@ -12,13 +12,7 @@ import { withoutMachine } from './info.js';
 const PORT = 6379;
 const FIXED =
   /^(port|bind|tls_\w+|unixsocket\w*|dir|include|daemonize|supervised|pidfile|logfile|syslog_\w+|io_threads\w*|jemalloc_bg_thread|cluster_enabled|activedefrag|set_proc_title)$/i;
-const DEFAULTS = {
-  appendonly: 'yes',
-  appendfsync: 'always',
-  save: '',
-  'protected-mode': 'no',
-  maxclients: 1_000,
-};
+const DEFAULTS = { 'protected-mode': 'no', maxclients: 1_000 };
 const NEEDED = {
   bind: NO_ADDRESS,
   port: PORT,
@@ -44,8 +38,8 @@ const VALKEY: Product = {
 };
 
 /**
- * The Valkey or Redis that is installed on this computer, as a host with port 6379. It begins empty. By default it syncs each
- * write to its append-only file; give it the `settings` that you use in production.
+ * The Valkey or Redis that is installed on this computer, as a host with port 6379. It begins empty. It has the server's own
+ * defaults, so a kill loses all writes since the last snapshot. Give it the `settings` that you use in production.
  *
  * @throws TypeError that says what is wrong with an option. The server is looked for at the first run, so a trace replays without
  * it.

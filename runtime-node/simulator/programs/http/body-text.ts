@@ -28,7 +28,11 @@ export function textOfBody(bytes: Buffer, headers: Headers, what: string, maxByt
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const reason = code === 'ERR_BUFFER_TOO_LARGE' ? tooLarge : message;
-    notify({ type: 'Warning', text: `properties cannot read the body of ${what}: ${reason}` });
+    notify({
+      type: 'Warning',
+      rule: 'a body is not parsed',
+      text: `properties cannot read the body of ${what}: ${reason}`,
+    });
     return bytes.toString('utf8', 0, maxBytes);
   }
 }

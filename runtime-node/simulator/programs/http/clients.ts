@@ -3,7 +3,6 @@
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inspect } from 'node:util';
-import { PROPERTIES } from '../../../../sim/comparison/verdict.js';
 import type { ClientsPlan } from '../../../../sim/processes/clients.js';
 import { suggest } from '../../../../sim/scenario/shape.js';
 import { reasonOf } from '../../../support/reason.js';
@@ -27,8 +26,8 @@ export interface HttpClientsOptions {
   /** The base URL, such as `http://server:3000`, where `server` is a key of `processes`. Given a list, each request draws one. */
   readonly url: string | readonly string[];
   /**
-   * The requests, by name. The clients draw among them while the faults last. Afterwards each must get a status below 500 again.
-   * Required unless `recorded` is given.
+   * The requests, by name. The clients draw among them while the faults last. Afterwards each must get a status below 500 again,
+   * and not 429 unless it expects that. Required unless `recorded` is given.
    */
   readonly requests?: Requests;
   /**
@@ -48,31 +47,13 @@ export interface HttpClientsOptions {
   };
   /** With only recorded requests, the service counts as up if this path gets a status below 500. Default: a recorded GET, or else `/`. */
   readonly healthPath?: string;
-  /** The recorded routes that are known not to replay, each with its reason. If this is given, any other makes the verdict `unknown`. */
+  /** The recorded routes that are known not to replay, each with its reason. Any other makes the verdict `unknown`. */
   readonly notReplayed?: Readonly<Record<string, string>>;
   /**
    * Whether to compare overlapping and interrupted requests with those in order, before the seeds run. If it is given, `setup` and
    * `requests` are compared too. `trials` limits the comparison, by default to 2,000.
    */
   readonly compare?: boolean | { readonly trials?: number };
-  /**
-   * Whether the comparison also fails on findings that rest on a judgement. Examples are a killed job that nothing finishes, a
-   * refresh token that is used twice, a race with a similar row, and wrong rows in a table with a name such as `audit_log`.
-   * Default: it warns.
-   */
-  readonly strict?: boolean;
-  /**
-   * The warnings of the comparison that fail, by name (`deadlock: POST /orders`) or by property. `accept` takes precedence.
-   * Overlaps give `deadlock`, `error in overlap`, `both succeed`, `refused but done`, `mixed orders` and `random rows`. Faults
-   * give `half done until retry`, `retry fails`, `ignored write` and `lost job`. Both give `side data` and `wrong for a while`.
-   * `failed call` is wrong data after an outside call has failed, and `fault as refusal` a status from 400 to 499 after a fault.
-   * With `undone write`, an overlap sets a Valkey key with an expiry back. With `swallowed error`, a write fails inside a
-   * transaction, and the request succeeds without its work.
-   *
-   * `init` lists three. With `forgotten call`, a request ignores a failed call and erases the value that it has sent. With
-   * `overtaken job`, a job outlives its lease and doubles rows. With `torn rows`, mixed orders leave whole rows missing or extra.
-   */
-  readonly failOn?: readonly string[];
   /** The routes of outside services on which the comparison counts equal calls as one, such as `agent POST /drop`. */
   readonly idempotent?: readonly string[];
   /**
@@ -87,23 +68,26 @@ export interface HttpClientsOptions {
   readonly final?: Requests;
   /** How many clients send at once. Default 3. */
   readonly clients?: number;
-  /** Whether a client has several open requests in some seeds: two, as from two tabs, or a burst. Default: true, unless `clients` is 1. Unless it is set, `watch.exchanged` only warns for such a client, or at status 429 in such a seed. */
+  /** Whether a client has several open requests in some seeds: two, as from two tabs, or a burst. Default: true, unless `clients` is 1. */
   readonly overlap?: boolean;
   /** How often a request is retried after no answer, or after a status of 500 or above. Default 0. */
   readonly retries?: number;
   /** How long an attempt may take. Default: twice `paceMs`. */
   readonly timeoutMs?: number;
-  /** How to treat a status of 500 or above in a run without faults, unless the request expects it. Default `'warn'`. */
-  readonly serverErrors?: 'fail' | 'warn' | 'allow';
+  /**
+   * A status of 500 or above in a run without faults fails, unless the request expects it, the recording has it for that route, or
+   * `notReplayed` lists the route. `'allow'` says that the service may answer so anyway.
+   */
+  readonly serverErrors?: 'fail' | 'allow';
   /** The faults that may be injected on the clients' host. Default: `['network']`. */
   readonly faults?: readonly 'network'[];
 }
 
 const HERE = fileURLToPath(import.meta.url);
 const RANGES = { clients: [1, 64], retries: [0, 20], timeoutMs: [1, 3_600_000] } as const;
-const SERVER_ERRORS = ['fail', 'warn', 'allow'];
+const SERVER_ERRORS = ['fail', 'allow'];
 const OF_RECORDED = ['prefix', 'login', 'healthPath', 'notReplayed'] as const;
-const OF_COMPARISON = ['ignore', 'strict', 'failOn', 'idempotent'] as const;
+const OF_COMPARISON = ['ignore', 'idempotent'] as const;
 const OPTIONS = [
   'url',
   'requests',
@@ -118,6 +102,8 @@ const OPTIONS = [
   'faults',
   ...Object.keys(RANGES),
 ];
+
+const REMOVED = ['strict', 'failOn'];
 
 const MAX_TRIALS = 10_000_000;
 
@@ -189,7 +175,7 @@ export function clientsAmong(
     return { node: names.indexOf(hostname) + 1, origin, prefix: pathname.replace(/\/$/, '') };
   });
   const { clients = 3, retries = 0, timeoutMs = 2 * paceMs, setup = {}, requests, final = {} } = options;
-  const { login, notReplayed, compare, ignore = [] } = options;
+  const { login, notReplayed = {}, compare, ignore = [] } = options;
   const stubs = Object.values(processes).flatMap((each) => each.options.recordedStubs ?? []);
   const recording = options.recording && withMockHeaders(options.recording, stubs);
   const replayed = requests === undefined ? recording : undefined;
@@ -204,14 +190,13 @@ export function clientsAmong(
     paceMs,
     retries,
     timeoutMs,
-    isOverlapChosen: options.overlap === true,
-    recorded: replayed && { file: replayed, postgres, login, healthPath: options.healthPath },
+    recorded: replayed && { file: replayed, postgres, login, healthPath: options.healthPath, notReplayed },
     ...named,
   };
   const groups = new Map<string, 'setup' | 'requests' | 'final'>();
   for (const group of ['setup', 'requests', 'final'] as const)
     for (const [name] of named[group]) if (groups.get(name) !== 'requests') groups.set(name, group);
-  const { serverErrors = 'warn', overlap = clients > 1, waitsForStart } = options;
+  const { serverErrors = 'fail', overlap = clients > 1, waitsForStart } = options;
   return {
     node,
     count: clients,
@@ -236,8 +221,6 @@ export function clientsAmong(
         ...(requests !== undefined && (compare ?? false) !== false ? (['requests'] as const) : []),
       ],
       ignore,
-      isStrict: options.strict === true,
-      failOn: options.failOn ?? [],
       idempotent: options.idempotent ?? [],
       isBrief: !waitsForStart,
       trials: (typeof compare === 'object' ? compare.trials : undefined) ?? DEFAULT_TRIALS,
@@ -249,6 +232,12 @@ export function clientsAmong(
 }
 
 function problemWith(options: HttpClientsOptions): string | undefined {
+  const removed = REMOVED.filter((name) => Object.hasOwn(options, name)).map((name) => `\`${name}\``);
+  if (removed.length > 0)
+    return (
+      `delete ${removed.join(' and ')} from its options. Since Wavetank 0.8.0, all that \`init\` asked for with ` +
+      `${removed.length > 1 ? 'them' : 'that'} fails by default, and a warning cannot be raised to a failure`
+    );
   const stray = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (stray !== undefined) return `there is no option "${stray}". ${suggest(stray, OPTIONS)}`;
   const urls = [options.url].flat();
@@ -259,11 +248,11 @@ function problemWith(options: HttpClientsOptions): string | undefined {
     if (!Number.isInteger(value) || value < least || value > most)
       return `${name} is ${inspect(value)}, but must be a whole number from ${least} to ${most}`;
   }
-  const { setup = {}, requests, final = {}, serverErrors = 'warn' } = options;
+  const { setup = {}, requests, final = {}, serverErrors = 'fail' } = options;
   if (typeof (options.overlap ?? true) !== 'boolean')
     return `overlap is ${inspect(options.overlap)}, but must be true or false`;
   if (!SERVER_ERRORS.includes(serverErrors))
-    return `serverErrors is ${inspect(serverErrors)}, but must be 'fail', 'warn' or 'allow'`;
+    return `serverErrors is ${inspect(serverErrors)}, but must be 'fail' or 'allow'. Delete it, so that a status from 500 without a fault fails, or write 'allow'`;
   for (const [group, all] of Object.entries({ setup, requests, final })) {
     if (all === undefined && options.recorded !== undefined) continue;
     if (
@@ -302,7 +291,7 @@ function problemWithRecorded(options: HttpClientsOptions): string | undefined {
 }
 
 function problemWithComparison(options: HttpClientsOptions): string | undefined {
-  const { recorded, compare, ignore = [], strict, failOn = [], idempotent = [] } = options;
+  const { recorded, compare, ignore = [], idempotent = [] } = options;
   const areNames = isListOf((name) => typeof name === 'string' && name.trim() !== '');
   if (
     recorded !== undefined &&
@@ -318,15 +307,8 @@ function problemWithComparison(options: HttpClientsOptions): string | undefined 
     !isBudget
   )
     return `compare is ${inspect(compare)}, but must be true, false or { trials: N }, with a whole number from 1 to ${MAX_TRIALS}`;
-  if (typeof (strict ?? false) !== 'boolean')
-    return `strict is ${inspect(strict)}, but must be true or false`;
   if (!areNames(ignore))
     return `ignore is ${inspect(ignore)}, but must be a list such as ['audit_log', 'users.last_seen', 'cache:*']`;
-  if (!areNames(failOn))
-    return `failOn is ${inspect(failOn)}, but must be a list such as ['deadlock', 'both succeed: POST /orders']`;
-  const stray = failOn.map((name) => name.replace(/: .*/s, '')).find((name) => !PROPERTIES.includes(name));
-  if (stray !== undefined)
-    return `failOn has "${stray}", which is no property of the comparison. ${suggest(stray, PROPERTIES)}`;
   if (!areNames(idempotent) || !idempotent.every((name) => /^\S+ [A-Z]+ \/\S*$/.test(name)))
     return `idempotent is ${inspect(idempotent)}, but must list hosts with their routes, such as ['agent POST /drop']`;
   const given = OF_COMPARISON.find((name) => options[name] !== undefined);

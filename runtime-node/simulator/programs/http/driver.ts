@@ -12,17 +12,14 @@ import {
   type HttpExchange,
   type RunningClients,
 } from '../../../../sim/processes/clients.js';
-import { CheckBroken } from '../../../../sim/system/check-runner.js';
 import type { Scenario } from '../../../../sim/scenario/scenario.js';
 import { isInBursts, scheduleOperations } from '../../../../sim/workload/clients.js';
 import { callAuthored } from '../../../../sim/world/authored.js';
 import { draw, streamOf } from '../../../../sim/world/chance.js';
 import { receiveRequest } from '../../../../sim/world/turns.js';
 import { callAt, nodeOf, PropertyBroken } from '../../../../sim/world/state.js';
-import type { Login } from '../../comparison/login.js';
-import { RecordedLoad } from '../../comparison/recorded-load.js';
+import { RecordedLoad, type Recording } from '../../comparison/recorded-load.js';
 import type { Target } from '../../comparison/settings.js';
-import type { RequestFile } from '../../requests/format.js';
 import { describeAttempt, keepCookies } from './answers.js';
 import { bodyOf, drawRequests, type Prepared, type RequestSource } from './requests.js';
 import type { Order, Result } from './sender.js';
@@ -35,17 +32,8 @@ export interface DriverSettings extends Readonly<Record<'setup' | 'requests' | '
   readonly paceMs: number;
   readonly retries: number;
   readonly timeoutMs: number;
-  /** The user has explicitly enabled `overlap`, so the properties are expected to allow for it. */
-  readonly isOverlapChosen: boolean;
   /** The recorded requests, if the user gave no `requests`. The single entry of `requests` then stands for them. */
-  readonly recorded:
-    | {
-        readonly file: RequestFile;
-        readonly postgres: readonly number[];
-        readonly login: Login | undefined;
-        readonly healthPath: string | undefined;
-      }
-    | undefined;
+  readonly recorded: Recording | undefined;
 }
 
 /**
@@ -72,6 +60,8 @@ interface Turn {
   /** The tab, counted from 1. Only the first tab runs `setup`, and sends lists of requests. */
   readonly tab: number;
   readonly isInBurst: boolean;
+  /** After the faults, a rate limit must end too. So an unexpected 429 is no answer. */
+  readonly awaitsLimit?: boolean;
   readonly target: Target;
   readonly random: () => number;
   readonly unique: () => string;
@@ -84,12 +74,11 @@ const MAX_PAUSE_PACES = 32;
 const POLL_PART = 8;
 const OVERLAP_HINT =
   'had several open requests. If the property assumes one at a time, give httpClients `overlap: false`.';
-const OVERLAP_WARNING =
-  'broke after a client had several open requests. That may be a bug of the service, or the property assumes one at a time. ' +
-  'Give httpClients `overlap: true` to make it a failure, or `overlap: false` to send one at a time';
-const RATE_LIMIT_WARNING =
-  'broke at a status 429 in a run with bursts or second tabs. That is no failure, because these send more than ordinary clients. ' +
-  'Give httpClients `overlap: true` to make it one, or `overlap: false` to leave them out';
+const RATE_LIMIT_HINT =
+  'This run has bursts or second tabs, which send more than ordinary clients. To leave them out, give httpClients `overlap: false`.';
+const STILL_LIMITED =
+  'If the limit may last that long, give the request `status: [200, 429]`, or raise `finishWithinMs`.';
+const TOO_MANY_REQUESTS = 429;
 
 export class Driver implements RunningClients {
   readonly #clients = new Map<number, Client>();
@@ -110,17 +99,7 @@ export class Driver implements RunningClients {
       this.#successes.set(name, []);
     const { recorded } = settings;
     const seed = scenario.workload.seed ?? scenario.seed;
-    this.#recorded =
-      recorded &&
-      new RecordedLoad(
-        recorded.file,
-        seed,
-        world,
-        recorded.postgres,
-        (text) => listener.warn(text),
-        recorded.login,
-        recorded.healthPath,
-      );
+    this.#recorded = recorded && new RecordedLoad(recorded, seed, world, (each) => listener.report(each));
   }
 
   /**
@@ -134,7 +113,7 @@ export class Driver implements RunningClients {
     let open = scenario.workload.clients + 1;
     const finish = (): void => {
       if ((open -= 1) === 0)
-        this.#run(this.#untilAnswered([...requests, ...final], pauseMs), () => (this.#isDone = true));
+        this.#run(this.#untilAnswered([...requests, ...final], pauseMs, true), () => (this.#isDone = true));
     };
     callAt(world, scenario.calm.atMs * 1_000, finish);
     scheduleOperations(world, scenario.workload, finish, (client, number, done) =>
@@ -212,7 +191,7 @@ export class Driver implements RunningClients {
   }
 
   /** Sends each of the requests to each server, until it is answered. */
-  *#untilAnswered(all: readonly Named[], pauseMs: (tries: number) => number): Script {
+  *#untilAnswered(all: readonly Named[], pauseMs: (tries: number) => number, awaitsLimit = false): Script {
     const { targets, setup, paceMs } = this.settings;
     while (this.listener.isDeploying()) yield paceMs * 1_000;
     const first = this.#turn(1, 0);
@@ -222,8 +201,8 @@ export class Driver implements RunningClients {
       .map(({ number }) => this.#turn(number, 0));
     for (const named of all)
       for (const target of targets) {
-        const turn = { ...first, target };
-        const turns = [turn, ...others.map((other) => ({ ...other, target }))];
+        const turn = { ...first, target, awaitsLimit };
+        const turns = [turn, ...others.map((other) => ({ ...other, target, awaitsLimit }))];
         for (let tries = 1; ; tries += 1) {
           if ((yield* this.#setUp(turn)) && (yield* this.#sendAsAnyClient(turns, named))) break;
           yield pauseMs(tries) * 1_000;
@@ -278,7 +257,10 @@ export class Driver implements RunningClients {
   }
 
   /** Returns whether the request was answered. */
-  *#send({ client, tab, target }: Turn, { request, key, expected, wire, hear }: Prepared): Script<boolean> {
+  *#send(
+    { client, tab, target, awaitsLimit }: Turn,
+    { request, key, expected, wire, hear, recorded }: Prepared,
+  ): Script<boolean> {
     const { retries, timeoutMs, paceMs } = this.settings;
     const { name } = request;
     const invokedAt = this.world.nowUs;
@@ -322,6 +304,7 @@ export class Driver implements RunningClients {
         isSuccess,
         isAnswered,
         isLast,
+        recorded: recorded && { route: recorded.route, isKnown: recorded.isKnown(status) },
         describe: () => describeAttempt(order, got),
       });
       if (isLast) break;
@@ -352,7 +335,9 @@ export class Driver implements RunningClients {
     };
     if (exchange.ok) this.#successes.get(name)?.push(exchange);
     this.#report(client, exchange);
-    return isAnswered;
+    if (awaitsLimit !== true || status !== TOO_MANY_REQUESTS || exchange.ok) return isAnswered;
+    this.#unanswered = { node: target.node, text: `${describeAttempt(order, result)}\n${STILL_LIMITED}` };
+    return false;
   }
 
   #report(client: Client, exchange: HttpExchange): void {
@@ -360,14 +345,11 @@ export class Driver implements RunningClients {
       this.listener.exchanged(exchange);
     } catch (error) {
       if (!(error instanceof PropertyBroken)) throw error;
-      const onlyWarns = !this.settings.isOverlapChosen && !(error instanceof CheckBroken);
       // A rate limit may count by address, so the tabs of one client can get another client refused.
-      const hasTabs = this.scenario.workload.logins !== undefined;
-      if (exchange.status === 429 && hasTabs && onlyWarns)
-        return this.listener.warn(`"${error.property}" ${RATE_LIMIT_WARNING}`);
-      if (!client.hasOverlapped) throw error;
-      if (onlyWarns) return this.listener.warn(`"${error.property}" ${OVERLAP_WARNING}`);
-      throw new PropertyBroken(error.property, `${error.message}\nClient ${client.number} ${OVERLAP_HINT}`);
+      const isLimited = exchange.status === TOO_MANY_REQUESTS && this.scenario.workload.logins !== undefined;
+      if (!client.hasOverlapped && !isLimited) throw error;
+      const hint = client.hasOverlapped ? `Client ${client.number} ${OVERLAP_HINT}` : RATE_LIMIT_HINT;
+      throw new PropertyBroken(error.property, `${error.message}\n${hint}`);
     }
   }
 

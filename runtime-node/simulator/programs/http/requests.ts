@@ -52,6 +52,8 @@ export interface Prepared {
   readonly wire: Pick<Order, 'method' | 'path' | 'headers' | 'body'>;
   /** Receives the result. Set only for a recorded request, whose path already has its prefix. */
   readonly hear?: (result: Result) => void;
+  /** For a recorded request. `isKnown` tells whether a server error of its route is no news. */
+  readonly recorded?: { readonly route: string; readonly isKnown: (status: number | undefined) => boolean };
 }
 
 interface Circumstances extends Pick<RequestContext, 'client' | 'unique'> {

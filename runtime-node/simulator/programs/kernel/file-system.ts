@@ -108,7 +108,7 @@ export class FileSystem {
     ) {
       const name = posix.relative(this.host.project.cwd, file.id);
       const text = `the program reads the real file ${name}, whose values are hidden in traces and reports only if the option envFiles names it. To keep it from the program, write exclude: ['${name}'].`;
-      this.host.notify({ type: 'Warning', text });
+      this.host.notify({ type: 'Warning', rule: 'a real secret is read', text });
     }
     return (file.bytes ??= this.#stored.bytesOf(file)).subarray(0, file.size);
   }
@@ -244,6 +244,7 @@ export class FileSystem {
     if (!this.faults.wasFull || !errors.some(isFull)) return false;
     this.host.notify({
       type: 'Warning',
+      rule: 'a full disk ends a program',
       text: 'the program ends with an uncaught ENOSPC when its disk is full, and is started again.',
     });
     return true;

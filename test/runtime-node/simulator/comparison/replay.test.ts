@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { httpClients, redis } from '../../../../runtime-node/processes/index.js';
 import { MAX_LOGIN_REQUESTS } from '../../../../runtime-node/simulator/comparison/login.js';
-import { warningsOfTours } from '../../../../runtime-node/simulator/comparison/tour.js';
+import { adviceOfTours } from '../../../../runtime-node/simulator/comparison/tour.js';
 import { comparisonLines, gapsOfComparison } from '../../../../sim/sweep/comparison-summary.js';
 import { useFolder } from '../programs/support.js';
 import { ASK, compare, systemOf, type Service } from './support.js';
@@ -72,7 +72,13 @@ it('a request counts only with its recorded status, redirect and write', async (
 });
 
 it.each([
-  ['no list gives a warning', ['/a'], undefined, /^$/, /warning: some recorded routes do not replay/],
+  [
+    'no list is an empty one',
+    ['/a', '/b'],
+    undefined,
+    /^some recorded routes do not replay/,
+    /^(?!.*warning)/s,
+  ],
   [
     'a list without it gives no verdict',
     ['/a', '/b'],
@@ -139,6 +145,18 @@ it('`healthPath` replaces a recorded page that always fails', async () => {
   });
 });
 
+it.each<[string, object, Service['clients'], string[]]>([
+  ['fails', {}, {}, ['no server error without a fault: POST /page']],
+  ['passes if the recording has it', { status: 500 }, {}, []],
+  ['passes if `notReplayed` lists its route', {}, { notReplayed: { 'POST /page': 'it needs S3' } }, []],
+])('a recorded request that gets 500 without a fault %s', async (_, recorded, clients, failures) => {
+  const lines = [post('/a'), post('/page', recorded)];
+
+  expect((await replayed(lines, { ...clients, compare: false, serverErrors: 'fail' })).keys).toEqual(
+    failures,
+  );
+});
+
 it('a login serves the comparison and the seeds', async () => {
   const { keys, report } = await replayed(
     [post('/guarded', { headers: { authorization: 'mock' } })],
@@ -174,7 +192,7 @@ it.each([
 it('a missing column names the command that renews the schema, and another error does not', () => {
   const warningsOf = (sqlState: string) => {
     const visit = { step: { recorded: post('/a') }, outcome: { answers: [], sqlState, sqlError: 'no' } };
-    return warningsOfTours([{ visits: [visit], lacked: [], unmatched: {} } as never]);
+    return adviceOfTours([{ visits: [visit], lacked: [], unmatched: {} } as never]).map(({ text }) => text);
   };
 
   expect([warningsOf('42703'), warningsOf('23505')]).toEqual([

@@ -78,7 +78,13 @@ export async function systemOf(
     processes: {
       ...hosts,
       server: await folder.program(`${SERVE} ${code}`),
-      clients: httpClients({ url: 'http://server', ...(lines && { recorded }), ...clients }),
+      // Otherwise a race could end the sweep in its first run, before the comparison.
+      clients: httpClients({
+        url: 'http://server',
+        serverErrors: 'allow',
+        ...(lines && { recorded }),
+        ...clients,
+      }),
     },
     variants: { fixed: { about: 'has no bug', env: { FIXED: '1' } } },
     ...(accept && { accept }),

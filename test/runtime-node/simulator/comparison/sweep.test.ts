@@ -135,7 +135,7 @@ describe('a sweep', () => {
       'unknown',
       { 'POST /gone': '404' },
     ]);
-    expect(untestedBy(report)[0]).toMatch(/no request of the comparison succeeded and changed/);
+    expect(untestedBy(report)[0]).toMatch(/^too few of the recorded routes that write replay/);
     expect(report.requests?.['recorded']?.misses?.['401']).toBeUndefined();
   });
 
@@ -204,7 +204,10 @@ describe('a sweep', () => {
 
   it('says in the line of its verdict how much it has left out', async () => {
     const lines = ['/a', '/b', '/gone'].map((path) => ({ method: 'POST', path }));
-    const system = await withCounter({ lines, clients: { compare: { trials: 1 } } });
+    const system = await withCounter({
+      lines,
+      clients: { compare: { trials: 1 }, notReplayed: { 'POST /gone': 'it is gone' } },
+    });
 
     const { report } = await compare(chooseVariant(system, 'fixed'), { seeds: 1 });
 
@@ -252,11 +255,9 @@ it.each([
   [{ recorded: 'no-such-file.jsonl' }, /no-such-file\.jsonl/],
   [{ compare: { trial: 5 } }, /compare is \{ trial: 5 \}, but must be/],
   [{ compare: true, ignore: 'audit' }, /ignore is 'audit', but must be a list/],
-  [{ compare: true, strict: 'yes' }, /strict is 'yes', but must be/],
-  [{ compare: true, failOn: 'deadlock' }, /failOn is 'deadlock', but must be a list/],
-  [{ compare: true, failOn: ['dedlock: POST /a'] }, /"dedlock", which is no property.*deadlock/],
+  [{ compare: true, strict: true, failOn: [] }, /delete `strict` and `failOn` from its options/],
   [{ compare: true, idempotent: ['/drop'] }, /must list hosts with their routes/],
-  [{ strict: true }, /strict is an option of the comparison, which is off/],
+  [{ strict: false }, /delete `strict` from its options/],
   [{ ignore: ['audit'] }, /the comparison, which is off/],
 ])('httpClients refuses %j', (options, error) => {
   expect(() =>

@@ -33,7 +33,7 @@ it('a warning has a name, a line, a story and a scenario', async () => {
   expect(text).toMatch(
     /^warning: POST \/a: both succeed.*\n +'both succeed: POST \/a', at program-1\.ts:\d+$/m,
   );
-  expect(stories).toEqual([expect.stringMatching(/this run +200, 200.* A .*GET.* B .*SET.*failOn/s)]);
+  expect(stories).toEqual([expect.stringMatching(/this run +200, 200.* A .*GET.* B .*SET.*accept/s)]);
   await expect(
     check(system as never, { scenario: /--scenario (\S+)/.exec(text)?.[1] ?? '' }),
   ).rejects.toThrow(/breaks "both succeed"/);
@@ -53,9 +53,8 @@ it('a warning that a fresh start does not show is named as such', async () => {
 });
 
 it.each<[Partial<Service>, string[], boolean]>([
-  [{ accept: { [NAME]: 'known' }, clients: { failOn: ['both succeed'] } }, [], false],
-  [{ clients: { failOn: [NAME] } }, [NAME], false],
-  [{ accept: { race: 'known' }, clients: { failOn: ['both succeed: POST /b'] } }, [], true],
+  [{ accept: { [NAME]: 'known' } }, [], false],
+  [{ accept: { race: 'known' } }, [], true],
 ])('with %j, the failures are %j', async (options, failures, warns) => {
   const { keys, report } = await compare(await systemOf(folder, { ...SERVICE, ...options }));
 
@@ -67,30 +66,58 @@ const api = httpService({ answers: { '*': {} }, faults: [] });
 it('an entry that matches nothing is named', async () => {
   const code = "serve({ 'POST /a': () => fetch('http://api/drop', { method: 'POST' }) });";
   const clients = {
-    failOn: ['deadlock', 'deadlock: POST /a', 'race: POST /a with a job (a.n)', 'deadlock: POST /aa'],
     idempotent: ['api POST /drop', 'api POST /drops'],
   };
 
   const { report } = await compare(await systemOf(folder, { ...SERVICE, hosts: { api }, code, clients }));
 
   expect(report.comparison).toMatchObject({
-    problems: [expect.stringMatching(/"deadlock: POST .aa".*mean "POST .a"/)],
     warnings: [expect.stringMatching(/"api POST .drops".*mean "api POST .drop"/)],
   });
 });
 
-it.each([
-  ['throws', "setImmediate(() => { throw new Error('down'); })"],
-  ['is not simulated', "(await import('node:child_process')).execSync('echo *')"],
-])('code that only a failed call reaches, and that %s, fails no strict system', async (_, handler) => {
+it('code that only a failed call reaches, and that is not simulated, fails nothing', async () => {
+  const handler = "(await import('node:child_process')).execSync('echo *')";
   const code = `serve({ async 'POST /a'() { if (!(await fetch('http://api/a', { method: 'PUT' })).ok) ${handler}; } });`;
 
-  const { keys, report } = await compare(
-    await systemOf(folder, { ...SERVICE, hosts: { api }, code, clients: { strict: true } }),
-  );
+  const { keys, report } = await compare(await systemOf(folder, { ...SERVICE, hosts: { api }, code }));
 
   expect(keys).toEqual([]);
   expect(report.comparison?.batches).toMatchObject({ 0: { problems: [], faults: 4 } });
+});
+
+const CRASH = "setImmediate(() => { throw new Error('down'); })";
+const CRASHES = /^no program throws: program-\d+\.ts:\d+$/;
+
+it.each([
+  ['after a fault', `if (!(await fetch('http://api/a', { method: 'PUT' })).ok) ${CRASH};`],
+  [
+    'only when they overlap',
+    `if (++open > 1) ${CRASH}; await ask('GET', 'a'); await ask('SET', 'a', 1); open -= 1;`,
+  ],
+])('a crash %s fails under the name that it has in a seed', async (when, handler) => {
+  const code = `${ASK} let open = 0; serve({ async 'POST /a'() { ${handler} } });`;
+  const service = { ...SERVICE, hosts: { ...SERVICE.hosts, api }, code };
+
+  const { keys, report } = await compare(await systemOf(folder, service));
+  const accepted = await compare(
+    await systemOf(folder, { ...service, accept: { 'no program throws': 'known' } }),
+  );
+
+  expect([keys, accepted.keys]).toEqual([[expect.stringMatching(CRASHES)], []]);
+  expect(report.failures[0]?.detail).toContain(`the service throws ${when}: uncaught exception: Error: down`);
+});
+
+it('a crash of a request that writes nothing fails too', async () => {
+  const code = `${ASK} serve({ 'POST /a': () => ask('SET', 'a', 1), 'GET /b': () => void ${CRASH} });`;
+  const lines = [{ method: 'POST', path: '/a' }, { path: '/b' }];
+  // The seeds and the run without faults send only this.
+  const clients = { requests: { other: { path: '/other' } } };
+
+  const { keys, report } = await compare(await systemOf(folder, { ...SERVICE, code, lines, clients }));
+
+  expect(keys).toEqual([expect.stringMatching(CRASHES)]);
+  expect(report.failures[0]?.detail).toContain('GET /b, without an overlap or a fault');
 });
 
 it('the files of warnings have a bound, and one that cannot be written does no harm', () => {

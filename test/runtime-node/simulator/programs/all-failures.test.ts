@@ -40,7 +40,6 @@ async function sweep(
       clients: httpClients({
         url: 'http://server',
         requests: { get: { path } },
-        serverErrors: 'fail',
         clients: 1,
       }),
     },

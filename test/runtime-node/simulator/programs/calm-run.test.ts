@@ -80,15 +80,21 @@ describe('the calm run', () => {
     expect((await runWith({ a, peer })).failure?.detail).toMatch(/^peer has ended \d+ times.*\n {2}no key/);
   });
 
-  it.each(['await sleep(300); note({});', 'await sleep(2_000);'])(
-    'only warns of an exit after `%s`',
-    async (work) => {
-      expect(await runWith({ a: await folder.program(`${work} process.exit(1);`) })).toMatchObject({
-        verdict: 'valid',
-        warnings: ['a ends again and again without any fault (exit code 1)'],
-      });
-    },
-  );
+  it('only warns of exits before any work, because a peer may be late', async () => {
+    expect(await runWith({ a: await folder.program('await sleep(2_000); process.exit(1);') })).toMatchObject({
+      verdict: 'valid',
+      warnings: ['a ends again and again without any fault (exit code 1)'],
+    });
+  });
+
+  it('gives no verdict on a program that works, and then exits with an error again and again', async () => {
+    const a = await folder.program('await sleep(300); note({}); process.exit(1);');
+
+    expect(await runWith({ a })).toMatchObject({
+      verdict: 'unknown',
+      excuse: expect.stringContaining('accept: { "a program exits often: a"') as string,
+    });
+  });
 });
 
 describe('the report of programs', () => {

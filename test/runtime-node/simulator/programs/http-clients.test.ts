@@ -283,7 +283,7 @@ describe('httpClients', () => {
     [{ url: 'server:3000' }, "must be like 'http://server:3000'"],
     [{ retry: 1 }, 'no option "retry"'],
     [{ clients: 0 }, 'from 1 to 64'],
-    [{ serverErrors: true }, "must be 'fail', 'warn' or 'allow'"],
+    [{ serverErrors: 'warn' }, "must be 'fail' or 'allow'. Delete it"],
     [{ overlap: 'no' }, 'must be true or false'],
     [{ requests: { a: { path: '/', status: '200' } } }, 'a number from 200 to 599'],
     [{ faults: ['kill'] }, "must be ['network'] or []"],

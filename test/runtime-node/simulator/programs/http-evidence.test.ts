@@ -81,12 +81,23 @@ describe('the requests of a run', () => {
     },
   );
 
-  it('warn if a 429 is all that shows that the service answers after the faults', async () => {
-    const limited = await service(`response.writeHead((count += 1) < 4 ? 200 : 429).end();`);
+  it('fail if they get 429 for ever after the faults, unless they expect that', async () => {
+    const handler = `response.writeHead((count += 1) < 4 ? 200 : 429).end();`;
+    const requests = { get: { path: '/200', status: [200, 429] } };
 
-    expect(warningsOf(await run(limited))).toContainEqual(
-      expect.stringMatching(/^after the faults, "get" got HTTP 429/),
-    );
+    expect((await run(await service(handler))).failure).toMatchObject({
+      property: 'the service answers',
+      detail: expect.stringMatching(/HTTP 429.*`status: \[200, 429\]`/s) as string,
+    });
+    expect((await run(await service(handler, { requests }))).verdict).toBe('valid');
+  });
+
+  it('wait for a rate limit that ends', async () => {
+    const handler = `response.writeHead((count += 1) < 4 || count > 15 ? 200 : 429).end();`;
+
+    const { verdict, requests } = await run(await service(handler));
+
+    expect([verdict, requests?.['get']?.succeeded]).toEqual(['valid', 4]);
   });
 
   it('have tested nothing if only the setup, or only reads succeeded', async () => {
@@ -139,7 +150,6 @@ describe('the requests of a run', () => {
     const layouts = fc.constantFrom<(isBad: string) => string>(
       (isBad) => `return { exchanged: ({ name, status }) => (${isBad} ? 'bad' : undefined) }`,
       (isBad) => `return { exchanged(e) { const { name, status, ok } = e; if (${isBad}) return 'bad'; } }`,
-      (isBad) => `return { exchanged: ({ name, status }) => ${isBad} && 'bad' }`,
       (isBad) =>
         `const f = ({ name, status }) => ${isBad}; return { exchanged(e) { if (f(e)) return 'bad'; } }`,
     );
@@ -165,10 +175,6 @@ describe('the requests of a run', () => {
     );
   });
 
-  it('have tested something if a released spelling quotes the success that it rejects', async () => {
-    expect(await isTestedBy("return { exchanged(e) { if (e.ok) return 'got: ' + e.body; } }")).toBe(true);
-  });
-
   it('include no made-up one, and `watch` is called once', async () => {
     const seen: unknown[] = [];
     let watchers = 0;
@@ -182,14 +188,6 @@ describe('the requests of a run', () => {
 
     expect(gapsInEvidence(report)).toEqual([]);
     expect([new Set(seen), watchers]).toEqual([new Set([404]), 1]);
-  });
-
-  it.each([
-    "return new (class { #all = []; exchanged(e) { this.#all.push(e); if (e.status !== 404) return 'bad'; } })()",
-    "return new (class { all = []; exchanged = (e) => { this.all.push(e); if (e.ok) return 'bad'; } })()",
-    "return { exchanged(e) { process.stdout.write(''); if (e.ok) return 'bad'; } }",
-  ])('have tested something with the released watcher: %s', async (code) => {
-    expect(await isTestedBy(code)).toBe(true);
   });
 
   it('fail the run if `exchanged` returns false', async () => {
@@ -224,16 +222,19 @@ describe('a status from 500 without any fault', () => {
   const FLAKY = `if (++count % 3 === 0) { console.error('deadlock'); response.statusCode = 500; } response.end();`;
   const TOLD = /GET http:\/\/server\/200 gets HTTP 500.*deadlock/s;
 
-  it('is a warning, also if a retry hides it', async () => {
-    const report = await run(await service(FLAKY, { retries: 1 }));
+  it("fails also if a retry hides it, unless serverErrors is 'allow'", async () => {
+    const verdictWith = async (options: Partial<HttpClientsOptions>) =>
+      (await run(await service(FLAKY, { retries: 1, ...options }))).verdict;
 
-    expect([report.verdict, warningsOf(report)]).toEqual(['valid', [expect.stringMatching(TOLD)]]);
+    expect([await verdictWith({}), await verdictWith({ serverErrors: 'allow' })]).toEqual([
+      'invalid',
+      'valid',
+    ]);
   });
 
-  it("fails with serverErrors: 'fail', unless the request expects it", async () => {
+  it('fails, unless the request expects it', async () => {
     const failureOf = async (status: number[]) =>
-      (await run(await service(FLAKY, { serverErrors: 'fail', requests: { get: { path: '/200', status } } })))
-        .failure;
+      (await run(await service(FLAKY, { requests: { get: { path: '/200', status } } }))).failure;
 
     expect(await failureOf([200])).toMatchObject({
       property: 'no server error without a fault',
@@ -244,12 +245,8 @@ describe('a status from 500 without any fault', () => {
 
   it('is none while the service starts, or under faults', async () => {
     const start = 'let isReady = false; setTimeout(() => (isReady = true), 3_000);';
-    const starting = await service(
-      'response.writeHead(isReady ? 200 : 503).end();',
-      { serverErrors: 'fail' },
-      { start },
-    );
-    const disturbed = await service(FLAKY, { serverErrors: 'fail' }, { faults: ['pause'] });
+    const starting = await service('response.writeHead(isReady ? 200 : 503).end();', {}, { start });
+    const disturbed = await service(FLAKY, {}, { faults: ['pause'] });
 
     expect([(await run(starting)).verdict, (await run(disturbed)).verdict]).toEqual(['valid', 'valid']);
   });
@@ -316,7 +313,7 @@ describe('several open requests of one client', () => {
     [503, undefined],
   ])('may be refused with 503, but not fail: status %i', async (status, property) => {
     const handler = `response.writeHead(++count > 5 ? ${status} : 200); await sleep(50); count -= 1; response.end();`;
-    const system = chooseProfile(await service(handler, { serverErrors: 'fail' }), 'calm');
+    const system = chooseProfile(await service(handler), 'calm');
 
     expect((await run(system, SEEDS.burst)).failure?.property).toBe(property);
   });
@@ -331,7 +328,6 @@ describe('several open requests of one client', () => {
         '(response.req.headers.cookie)',
       ),
       {
-        overlap: true,
         setup: { login: { path: '/in' } },
         requests: { slow: { path: '/slow' }, leave: [{ path: '/out' }, { path: '/me' }, { path: '/in' }] },
       },
@@ -350,7 +346,7 @@ describe('several open requests of one client', () => {
     expect(small?.size.operations).toBeLessThanOrEqual(4);
   });
 
-  it('give only a warning to a property that has not asked for them', async () => {
+  it('fail a watcher that assumes one at a time, and name the option', async () => {
     const watch: Extras['watch'] = () => {
       const ends: number[] = [];
       return {
@@ -359,42 +355,26 @@ describe('several open requests of one client', () => {
       };
     };
 
-    const { verdict, warnings } = await run(await service(BY_PATH, {}, { watch }), SEEDS.burst);
+    const { failure } = await run(await service(BY_PATH, {}, { watch }), SEEDS.burst);
 
-    expect([verdict, warnings]).toEqual([
-      'valid',
-      [expect.stringMatching(/^"one at a time" broke after a client had/)],
-    ]);
-  });
-
-  it('fail an `always`, which no released program has', async () => {
-    const server = await folder.program(`import { createServer } from 'node:http'; let count = 0;
-      createServer(async (_, response) => { response.writeHead(++count > 5 ? 429 : 200); await sleep(50); count -= 1; response.end(); }).listen(80);`);
-    const system = defineProcesses({
-      name: 'limited',
-      processes: { server, clients: httpClients({ url: 'http://server', requests: { get: { path: '/' } } }) },
-      always: { 'nobody is refused': ({ exchanges }) => exchanges.at(-1)?.status !== 429 },
+    expect(failure).toMatchObject({
+      property: 'one at a time',
+      detail: expect.stringContaining('`overlap: false`') as string,
     });
-
-    expect((await run(system, SEEDS.burst)).failure?.property).toBe('nobody is refused');
   });
 
-  it('may meet a rate limit, which fails only a system that has asked for them', async () => {
+  it('fail a watcher if they meet a rate limit', async () => {
     const limited = `response.writeHead(++count > 5 ? 429 : 200); await sleep(50); count -= 1; response.end();`;
     const watch: Extras['watch'] = () => ({
       exchanged: ({ status }) => (status === 429 ? 'nobody is refused: 429' : undefined),
     });
-    const failureOf = async (handler: string, options: Partial<HttpClientsOptions>, seed: number) =>
-      (await run(await service(handler, options, { watch }), seed)).failure?.property;
 
-    const report = await run(await service(limited, {}, { watch }), SEEDS.burst);
+    const { failure } = await run(await service(limited, {}, { watch }), SEEDS.burst);
 
-    expect(report.verdict).toBe('valid');
-    expect(report.warnings).toContainEqual(
-      expect.stringMatching(/^"nobody is refused" broke at a status 429/),
-    );
-    expect(await failureOf(limited, { overlap: true }, SEEDS.burst)).toBe('nobody is refused');
-    expect(await failureOf('response.writeHead(429).end();', {}, SEEDS.plain)).toBe('nobody is refused');
+    expect(failure).toMatchObject({
+      property: 'nobody is refused',
+      detail: expect.stringContaining('`overlap: false`') as string,
+    });
   });
 
   it.each([{ overlap: false }, { clients: 1 }])('do not occur with %j', async (options) => {

@@ -3,7 +3,6 @@
 import { expect, it } from 'vitest';
 import { check, defineProcesses, postgres } from '../../../../runtime-node/processes/index.js';
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
-import { seemsToExpectRefusal, givesTextAfterAnd } from '../../../../sim/processes/released-spellings.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { runSystem, type Report } from '../../../../sim/system/run.js';
 import { useFolder } from './support.js';
@@ -67,9 +66,11 @@ it.each<[object, string]>([
 it.each<[object, string]>([
   [{ note: promised }, 'watch.note returns a promise'],
   [{ note: () => false }, 'watch.note returns false'],
-  [{ note: ({ n }: { n: number }) => n > 0 && n < 2 }, 'watch.note returns false'],
   [{ note: () => false }, 'this run shows the bug'],
-  [{ note: above(1) }, '2'],
+  [{ note: above(2) }, 'watch.note returns false'],
+  [{ note: () => true }, 'watch.note returns true'],
+  [{ note: () => new Set(), atEnd: nothing }, 'put braces around a body that only collects'],
+  [{ note: (fact: object) => fact, atEnd: nothing }, 'watch.note returns {'],
   [{ note: collectingInto([]) }, 'watch.note returns false'],
   [{ note: () => 1 }, 'watch.note returns 1'],
   [{ note: () => new Error('lost') }, 'watch.note returns "Error: lost"'],
@@ -81,45 +82,12 @@ it.each<[object, string]>([
   expect((await runWith({ watch: () => watcher })).failure?.detail).toContain(words);
 });
 
-it.each([
-  ["(f) => isBad(f) && 'text'", true],
-  ['note(f) { return (f.n > 1 &&\n // why\n "a: " + show(f.n)); }', true],
-  ["(f) => f.ok === false && `a: ${f.all.map((x) => `<${x}>`)} isn't`", true],
-  ["(f) => (f.a && 'a') || (f.b && 'b')", true],
-  ["(f) => f.ok && 'id' in f", false],
-  ["(f) => f.ok && 'a' + f.n === f.id", false],
-  ["(f) => f.ok && ('a' === f.kind)", false],
-  ["(f) => f.ok && 'abc'.includes(f.kind)", false],
-  ["(f) => f.ok /* && 'text' */", false],
-  ['(f) => f.text === "a && \'b\'"', false],
-  ["(f) => { if (f.lost) return false; return f.late && 'late'; }", false],
-])('%s gives a text after &&: %s', (source, gives) => {
-  expect(givesTextAfterAnd(source)).toBe(gives);
-});
-
-it.each([promised, () => true, () => ({ ok: false })])(
+it.each([promised, nothing, () => null, () => true, () => ({ ok: false })])(
   'a judge fails that gives no judgement (%#)',
   async (judge) => {
     expect((await runWith({ judge })).failure?.detail).toContain('judge returns');
   },
 );
-
-it.each<[object, string]>([
-  [{ watch: () => ({ note: () => true }) }, 'watch.note returns a value that is ignored'],
-  [
-    { watch: () => ({ note: () => new Set(), atEnd: nothing }) },
-    'watch.note returns a value that is ignored',
-  ],
-  [{ watch: () => ({ note: (fact: object) => fact, atEnd: nothing }) }, 'returns a value that is ignored'],
-  [{ watch: () => ({ note: above(2), atEnd: null }) }, "watch.note returns false from `… && 'text'`"],
-  [{ watch: () => ({ note: collectingInto([]), atEnd: nothing }) }, 'returns a value that is ignored'],
-  [{ judge: nothing }, 'judge returned nothing'],
-  [{ judge: () => null }, 'judge returned nothing'],
-])('%o passes with a warning: %s', async (fields, words) => {
-  const { verdict, warnings } = await runWith(fields);
-
-  expect([verdict, warnings]).toEqual(['valid', [expect.stringContaining(words)]]);
-});
 
 it('`check` refuses a check among its options, and postgres() queries that have no names', async () => {
   const system = defineProcesses({ name: 'p', processes: { a } });
@@ -147,16 +115,4 @@ it('a watcher may keep data in its fields, and have private methods', async () =
 
 it('`watch: null` is no watcher', async () => {
   expect((await runWith({ watch: null })).verdict).toBe('valid');
-});
-
-it.each([
-  ["(e) => { if (e.ok) return 'got in'; }", true],
-  ["({ status }) => (status < 400 ? 'got in' : undefined)", true],
-  ["({ status }) => { if (status && status !== 401) return 'got in'; }", true],
-  ["({ ok, body }) => { if (ok && body.n < 0) return 'negative'; }", false],
-  ["(e) => { if (!e.ok) return 'refused'; }", false],
-  ["({ status }) => { if (status !== 200 && status !== 401) return 'odd'; }", false],
-  ["({ status }) => { if (status === 404) return 'lost'; }", false],
-])('%s seems to expect the status 401: %s', (source, expects) => {
-  expect(seemsToExpectRefusal(source, 401)).toBe(expects);
 });

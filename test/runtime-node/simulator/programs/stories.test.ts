@@ -209,7 +209,6 @@ it('a server error comes with the log lines of its request, and not with those o
   const clients = httpClients({
     url: 'http://server',
     requests: { any: { path: '/' } },
-    serverErrors: 'fail',
   });
 
   const { detail } = await reportOfCalmRun(defineProcesses({ name: 'logs', processes: { server, clients } }));

@@ -13,6 +13,7 @@ import { defineReplicated } from '../../../../sim/replicated/define.js';
 import { reportFailure } from '../../../../sim/story/report.js';
 import { CHECK_KINDS } from '../../../../sim/system/checks.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
+import { sortFindings, type Finding } from '../../../../sim/system/findings/finding.js';
 import { runs } from '../../../support/tiers.js';
 import { useFolder } from './support.js';
 
@@ -226,14 +227,14 @@ it('a check of programs that reads only an empty list has checked nothing', asyn
   expect(await run(system)).toMatchObject({ verdict: 'valid', checked: { mailed: false, logged: true } });
 });
 
-it('a check of a list that has reached its limit is given up, with a warning', () => {
-  const warnings = new Set<string>();
+it('a check of a list that has reached its limit is given up, which leaves it untested', () => {
+  const findings: Finding[] = [];
   const atEnd = { all: ({ facts }: Observed) => facts.length > MAX_OBSERVATIONS };
-  const checks = new DueChecks({ atEnd }, {}, { nowUs: () => 0, reach() {} }, (text) => warnings.add(text));
+  const checks = new DueChecks({ atEnd }, {}, { nowUs: () => 0, reach() {} }, (each) => findings.push(each));
 
   for (let n = 0; n <= MAX_OBSERVATIONS; n += 1) checks.hear('note', {});
 
   expect(checks.hear('atEnd')).toEqual([]);
   expect(checks.checked()).toEqual({ all: false });
-  expect([...warnings]).toEqual([expect.stringContaining('"all" is not checked to the end')]);
+  expect(sortFindings(findings).untested).toMatchObject([{ rule: 'a check is given up', place: 'all' }]);
 });

@@ -14,12 +14,20 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'name-excuses-log',
       'the name of a table excuses it',
-      edit('sim/comparison/side-data.ts', 'rules.isLenient === true && ', ''),
+      edit(
+        'sim/comparison/side-data.ts',
+        'sideNames(rules).includes(table)',
+        "table.endsWith('_log') || sideNames(rules).includes(table)",
+      ),
     ),
     bug(
       'read-excuses-table',
       'another recorded request excuses a table',
-      edit('sim/comparison/side-data.ts', 'isLenient ? [...sideData', 'true ? [...sideData'),
+      edit(
+        'sim/comparison/side-data.ts',
+        '{ sideData = [] }: Rules',
+        '{ bookkeeping, sideData: own = [] }: Rules, sideData = [...own, ...bookkeeping]',
+      ),
     ),
     bug(
       'any-nine-digits',
@@ -36,13 +44,32 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       'the first race of an experiment is reported',
       edit('sim/comparison/experiment.ts', 'severityOf(b.verdict) - severityOf(a.verdict)', '0'),
     ),
-    bug(
-      'judgement-fails-released',
-      'a judgement fails a released system',
-      edit('sim/comparison/judge-trial.ts', '|| rules.isStrict', '|| true'),
-    ),
   ],
   'test/sim/comparison/judge.test.ts': [
+    bug(
+      'error-in-overlap-warns',
+      '`error in overlap` only warns',
+      edit(
+        'sim/system/findings/of-programs.ts',
+        "'error in overlap': 'broken'",
+        "'error in overlap': 'advice'",
+      ),
+    ),
+    bug(
+      'ignored-write-warns',
+      '`ignored write` only warns',
+      edit('sim/system/findings/of-programs.ts', "'ignored write': 'broken'", "'ignored write': 'advice'"),
+    ),
+    bug(
+      'torn-rows-warns',
+      '`torn rows` only warns',
+      edit('sim/system/findings/of-programs.ts', "'torn rows': 'broken'", "'torn rows': 'advice'"),
+    ),
+    bug(
+      'overtaken-job-warns',
+      '`overtaken job` only warns',
+      edit('sim/system/findings/of-programs.ts', "'overtaken job': 'broken'", "'overtaken job': 'advice'"),
+    ),
     bug(
       'torn-rows-excused',
       'mixed orders excuse whole rows',
@@ -254,6 +281,20 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/simulator/comparison/warnings.test.ts': [
     bug(
+      'crash-in-trial-passes',
+      'a crash in a trial passes',
+      edit(
+        'sim/comparison/judge-crash.ts',
+        'if (crash === undefined) return',
+        'if (crash === undefined || true) return',
+      ),
+    ),
+    bug(
+      'crash-in-tour-passes',
+      'a crash in the tour passes',
+      edit('runtime-node/simulator/comparison/runs.ts', 'runner.options.isBrief === true ?', 'true ?'),
+    ),
+    bug(
       'failed-call-ends-run',
       'an unsimulated call after a 503 fails a released system',
       edit(
@@ -261,11 +302,6 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
         "hasNoEffect && seen.sent.kind === 'call'",
         'false',
       ),
-    ),
-    bug(
-      'misspelt-fail-on',
-      'a misspelt route in failOn is ignored',
-      edit('runtime-node/simulator/comparison/unmatched.ts', 'if (place === undefined)', 'if (place !== "")'),
     ),
     bug(
       'false-warning-untold',
@@ -279,10 +315,33 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'warning-passes-scenario',
       'the scenario of a warning passes',
-      edit('runtime-node/simulator/comparison/fresh-runs.ts', 'warning ?? []', '[]'),
+      edit('runtime-node/simulator/comparison/fresh-runs.ts', '...judging, warning', '...judging'),
     ),
   ],
   'test/outside/comparison-findings.test.ts': [
+    bug(
+      'swallowed-error-warns',
+      '`swallowed error` only warns',
+      edit(
+        'sim/system/findings/of-programs.ts',
+        "'swallowed error': 'broken'",
+        "'swallowed error': 'advice'",
+      ),
+    ),
+    bug(
+      'forgotten-call-warns',
+      '`forgotten call` only warns',
+      edit('sim/system/findings/of-programs.ts', "'forgotten call': 'broken'", "'forgotten call': 'advice'"),
+    ),
+    bug(
+      'the-recorded-tables-are-not-loaded-warns',
+      '`the recorded tables are not loaded` only warns',
+      edit(
+        'sim/system/findings/of-programs.ts',
+        "'the recorded tables are not loaded': 'untested'",
+        "'the recorded tables are not loaded': 'advice'",
+      ),
+    ),
     bug(
       'remedy-drops-quotes',
       'a remedy has a reserved word without its quotes',
@@ -359,11 +418,6 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/comparison/trial-list.ts', "['lost statement', 'error']", "['lost statement']"),
     ),
     bug(
-      'new-kind-fails',
-      'a new kind of finding fails a released system',
-      edit('sim/comparison/judge-trial.ts', '!failsByDefault(verdict.property)', 'false'),
-    ),
-    bug(
       'no-siblings',
       'similar rows never compete',
       edit('sim/comparison/plan.ts', 'all.flatMap(withSibling)', '[]'),
@@ -423,6 +477,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/outside/recording-gaps.test.ts': [
+    bug(
+      'made-up-503-blamed',
+      'a service is blamed for the 503 of a call that was not recorded',
+      edit('sim/processes/request-tally.ts', ' && !hasGap', ''),
+    ),
     bug(
       'made-up-answer-judged',
       'a trial counts although an outside answer was made up',
@@ -486,6 +545,76 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       'wrong-reader-blamed',
       'the remedy names a read of the request whose result no order changes',
       edit('sim/comparison/stale-reads.ts', 'isMisled || !hasMisled', 'true'),
+    ),
+  ],
+  'test/runtime-node/simulator/programs/http-evidence.test.ts': [
+    bug(
+      'server-error-passes',
+      'a status 500 without a fault passes',
+      edit('sim/processes/request-tally.ts', "this.plan.serverErrors === 'allow'", 'true'),
+    ),
+    bug(
+      'endless-limit-passes',
+      '429 for ever counts as an answer',
+      edit('runtime-node/simulator/programs/http/driver.ts', 'awaitsLimit !== true', 'true'),
+    ),
+    bug(
+      'overlap-excuses-watcher',
+      'an overlap excuses a broken check',
+      edit(
+        'runtime-node/simulator/programs/http/driver.ts',
+        'if (!client.hasOverlapped && !isLimited) throw error;',
+        'if (!client.hasOverlapped && !isLimited) throw error; else return;',
+      ),
+    ),
+  ],
+  'test/runtime-node/simulator/programs/mistakes.test.ts': [
+    bug(
+      'silent-judge-passes',
+      'a judge that returns nothing passes',
+      edit('sim/workload/judgement.ts', '(result ?? {})', "(result ?? { verdict: 'valid' })"),
+    ),
+    bug(
+      'watcher-value-ignored',
+      'the value of a watcher is ignored',
+      edit(
+        'sim/processes/watcher.ts',
+        "if (result === undefined || typeof result === 'string') return result;",
+        "if (result === true) return undefined;\n    if (result === undefined || typeof result === 'string') return result;",
+      ),
+    ),
+  ],
+  'test/runtime-node/simulator/programs/vocabulary.test.ts': [
+    bug(
+      'a-check-is-given-up-warns',
+      '`a check is given up` only warns',
+      edit(
+        'sim/system/findings/of-programs.ts',
+        "'a check is given up': 'untested'",
+        "'a check is given up': 'advice'",
+      ),
+    ),
+  ],
+  'test/runtime-node/simulator/programs/calm-run.test.ts': [
+    bug(
+      'a-program-exits-often-warns',
+      '`a program exits often` only warns',
+      edit(
+        'sim/system/findings/of-programs.ts',
+        "'a program exits often': 'untested'",
+        "'a program exits often': 'advice'",
+      ),
+    ),
+  ],
+  'test/outside/database-runs.test.ts': [
+    bug(
+      'valkey-syncs-by-default',
+      'Valkey keeps writes that a real one loses',
+      edit(
+        'runtime-node/simulator/databases/valkey/program.ts',
+        'const DEFAULTS = {',
+        "const DEFAULTS = { appendonly: 'yes',",
+      ),
     ),
   ],
 };

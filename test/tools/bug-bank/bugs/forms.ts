@@ -15,11 +15,6 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/simulator/programs/http-evidence.test.ts': [
     bug(
-      'source-excuses-refusal',
-      'the source text of a check alone excuses a run without a success',
-      edit(REFUSALS, 'rejectsSomeSuccess(each, copy.example)', 'true'),
-    ),
-    bug(
       'made-up-body-excuses-refusal',
       'a check that rejects a made-up body excuses a run without a success',
       edit(REFUSALS, 'DECIDING_FIELDS.includes(field)', 'true'),

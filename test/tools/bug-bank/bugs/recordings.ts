@@ -7,6 +7,11 @@ const bug = bugsOf('runtime');
 export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
   'test/runtime-node/simulator/comparison/replay.test.ts': [
     bug(
+      'recorded-error-fails',
+      'a status 500 fails although the recording has it',
+      edit('runtime-node/simulator/comparison/recorded-load.ts', 'each.status === status &&', 'false &&'),
+    ),
+    bug(
       'replay-any-status',
       'a replay with another status counts',
       edit('runtime-node/simulator/comparison/replay.ts', 'status === got && ', ''),
@@ -39,12 +44,16 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'few-routes-valid',
       'a few working routes give a verdict',
-      edit('runtime-node/simulator/comparison/replay.ts', 'lost > 0 &&', 'false &&'),
+      edit('runtime-node/simulator/comparison/replay.ts', 'missing.length > 0 &&', 'false &&'),
     ),
     bug(
       'unlisted-route-valid',
       'a further route can stop working unnoticed',
-      edit('sim/sweep/comparison-summary.ts', 'replay?.hasList === true &&', 'false &&'),
+      edit(
+        'sim/sweep/comparison-summary.ts',
+        'replay !== undefined && Object.keys(replay.unlisted).length > 0',
+        'replay !== undefined && false',
+      ),
     ),
     bug(
       'prefix-twice',
@@ -72,7 +81,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'health-path-ignored',
       'a failing page hides that the service is up',
-      edit('runtime-node/simulator/comparison/recorded-load.ts', 'this.healthPath === undefined ?', 'true ?'),
+      edit('runtime-node/simulator/comparison/recorded-load.ts', 'healthPath === undefined ?', 'true ?'),
     ),
   ],
   'test/runtime-node/simulator/requests/recording/usage.test.ts': [
@@ -491,6 +500,13 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       'job-tables-lost',
       'the tables of a background job are not copied',
       edit('runtime-node/simulator/requests/recording/assemble.ts', '[...used, ...ofCode]', 'used'),
+    ),
+  ],
+  'test/runtime-node/cli/init.long.test.ts': [
+    bug(
+      'failed-trial-exits-0',
+      'init exits with 0 although its trial fails',
+      edit('runtime-node/cli/sim/init/report.ts', "if (trial?.result === 'fails')", 'if (false)'),
     ),
   ],
   'test/runtime-node/cli/init.test.ts': [

@@ -95,7 +95,7 @@ export async function hostsOf({
   const DATABASE_URL = server === 'valkey' ? 'redis://db:6379' : 'postgres://postgres@db/postgres';
   const app = await program(urlOfProgram(file), { env: { ...env, DATABASE_URL }, mayThrow });
   const db = await (server === 'valkey'
-    ? valkey()
+    ? valkey({ settings: { appendonly: true, appendfsync: 'always', save: '' } })
     : postgres({
         settings: SETTINGS,
         allow,

@@ -115,6 +115,8 @@ async function systemOf(
     ...(guess.recorded && { recorded: resolve(folder, REQUESTS_FILE) }),
     ...(edited?.clients.login && { login: edited.clients.login }),
     ...(guess.prefix !== undefined && { prefix: guess.prefix }),
+    // The trial reports such a status itself, and tries other paths.
+    serverErrors: 'allow',
     requests: { get: { path: guess.path } },
     final: { other: ({ all }) => (all('get').length > 0 ? [] : others) },
   });

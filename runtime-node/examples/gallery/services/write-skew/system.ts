@@ -20,6 +20,8 @@ export const system = defineProcesses({
     server: await program(new URL('./server.ts', import.meta.url), { faults: [] }),
     clients: httpClients({
       url: 'http://server',
+      // The service leaves it to its clients to repeat a transaction that Postgres has aborted.
+      serverErrors: 'allow',
       requests: {
         leave: { method: 'POST', path: '/leave', body },
         join: { method: 'POST', path: '/join', body },
