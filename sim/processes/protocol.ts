@@ -118,7 +118,7 @@ export type Notice =
   | {
       readonly type: 'Warning';
       /** Without it, the simulator differs from Node, or a call was not recorded. */
-      readonly rule?: 'a body is not parsed' | 'a real secret is read' | 'a full disk ends a program';
+      readonly rule?: 'a body is not parsed' | 'a real secret is read';
       readonly text: string;
       /** An outside call that the recording has no answer for, such as `GET /plans/gold`. */
       readonly unrecorded?: string;

@@ -29,14 +29,19 @@ const WRITER = `run('pragma journal_mode = ' + process.argv[2] + '; pragma synch
   setTimeout(() => clearInterval(timer), count > 0 ? 3000 : Number(process.argv[4] ?? 3000));`;
 
 /** The failures that some seeds have. */
-async function harmOf(argv: readonly string[], fault: (seed: number) => Fault): Promise<readonly string[]> {
-  const a = await addonProgram({ ...SQLITE, main: WRITER, options: { argv } });
+async function harmOf(
+  argv: readonly string[],
+  fault: (seed: number) => Fault,
+  mayThrow = false,
+): Promise<readonly string[]> {
+  const a = await addonProgram({ ...SQLITE, main: WRITER, options: { argv, mayThrow } });
   const harm = new Set<string>();
   for (let seed = 1; seed <= 6; seed += 1) {
     const { values, failure } = await runWith({ a }, [fault(seed)], seed);
     const counts = values.map((value) => Number(String(value).split(' ')[1]));
     if (failure !== undefined)
       harm.add(/malformed|not a database/.test(failure.detail) ? 'damage' : failure.detail);
+    else if (String(values.at(-1)).startsWith('has') && mayThrow) harm.add('no commit');
     else if (counts.some((count, i) => count < (counts[i - 1] ?? 0))) harm.add('loss');
     else if (values.filter((value) => String(value).startsWith('has')).length < 2) harm.add('no restart');
   }
@@ -107,7 +112,7 @@ describe('SQLite', () => {
         freeBytes: 700 * seed,
       });
 
-      expect(await harmOf([journal, 'full'], fullDisk)).toEqual([]);
+      expect(await harmOf([journal, 'full'], fullDisk, true)).toEqual([]);
     },
   );
 

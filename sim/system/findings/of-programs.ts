@@ -40,7 +40,6 @@ const OF_RUNS = {
   'a program exits often': 'untested',
   // Correct programs leave a start without their database to their supervisor. If they do not come back, the run fails.
   'a start fails': 'advice',
-  'a full disk ends a program': 'advice',
   'no data is sent': 'advice',
   'a port is closed': 'advice',
   'a body is not parsed': 'advice',

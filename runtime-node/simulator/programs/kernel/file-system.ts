@@ -45,8 +45,6 @@ const MAX_GROWTH_BYTES = 2 ** 30;
 const MAX_OWN_NAMES = 4_096;
 /** The maximum number of file calls that one simulation step reports to the story of a failure. */
 const MAX_REPORTED = 12;
-/** How long after ENOSPC an addon's error is still attributed to the full disk. */
-const ADDON_REPORT_MS = 1_000;
 const SECRETS = /^(?!.*\/node_modules\/).*\/\.env(\.[^/]*)?$/;
 
 export class FileSystem {
@@ -63,7 +61,6 @@ export class FileSystem {
   #growth = 0;
   #told = 0;
   /** When an addon last got ENOSPC. */
-  #refusedAddonAt = -Infinity;
   #lastCall = '';
 
   constructor(
@@ -228,34 +225,6 @@ export class FileSystem {
       if (error === undefined) this.#report(`has synced ${name}`);
       done(error);
     });
-  }
-
-  /**
-   * Whether an uncaught error comes from a disk that an injected fault has filled. Such a crash gives a warning, and does not
-   * fail the run.
-   */
-  excuses(error: unknown): boolean {
-    const errors = [error, (Object(error) as Error).cause].map(
-      (each) => Object(each) as NodeJS.ErrnoException,
-    );
-    const mayBeOfAddon = this.host.now.monotonic - this.#refusedAddonAt <= ADDON_REPORT_MS;
-    const isFull = ({ code, message }: NodeJS.ErrnoException): boolean =>
-      code === 'ENOSPC' || (mayBeOfAddon && /disk is full|disk I\/O|no space/i.test(message));
-    if (!this.faults.wasFull || !errors.some(isFull)) return false;
-    this.host.notify({
-      type: 'Warning',
-      rule: 'a full disk ends a program',
-      text: 'the program ends with an uncaught ENOSPC when its disk is full, and is started again.',
-    });
-    return true;
-  }
-
-  /**
-   * Records that a native addon's call has failed with ENOSPC. The error that the addon then throws has its own text, and lacks
-   * that code.
-   */
-  refusedAddon(): void {
-    this.#refusedAddonAt = this.host.now.monotonic + (this.host.aheadMs ?? 0);
   }
 
   /** Called when a descriptor is closed. @param owners the owners whose locks on the file end with it. */

@@ -267,7 +267,7 @@ export class Process {
     const shown = this.shown(inspect(error));
     const unheard = unheardEventOf(error);
     const detail = `${what}: ${shown}${emitterLineOf(unheard)}`;
-    if (!this.limits.mayThrow && !this.kernel.files.excuses(error))
+    if (!this.limits.mayThrow)
       return this.fail('no program throws', detail, {
         ...(origin !== 'uncaughtException' && { isRejection: true }),
         ...(unheard && { unheard }),

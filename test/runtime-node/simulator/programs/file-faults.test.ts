@@ -56,11 +56,10 @@ describe('a full disk', () => {
     expect(await told(text, { type: 'FullDisk', ...window, freeBytes: 3 })).toEqual([3, 'ENOSPC', 2, 0, 5]);
   });
 
-  it('restarts a program that does not catch the error', async () => {
-    const text = `tell(() => 'start'); await sleep(100); fs.writeFileSync('a', 'x'); tell(() => 'saved');`;
+  it('fails a program that does not catch the error', async () => {
+    const text = `await sleep(100); fs.writeFileSync('a', 'x');`;
 
-    expect(await told(text, { type: 'FullDisk', ...window })).toEqual(['start', 'start', 'saved']);
-    await expect(told(`fs.writeFileSync('/dev/full', 'x');`)).rejects.toThrow(/ENOSPC/);
+    await expect(told(text, { type: 'FullDisk', ...window })).rejects.toThrow(/uncaught exception.*ENOSPC/);
   });
 });
 

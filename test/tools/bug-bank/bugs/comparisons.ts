@@ -606,6 +606,17 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
+  'test/runtime-node/simulator/programs/file-faults.test.ts': [
+    bug(
+      'full-disk-excuses-crash',
+      'a full disk excuses a crash',
+      edit(
+        'runtime-node/simulator/programs/node/process.ts',
+        "if (!this.limits.mayThrow)\n      return this.fail('no program throws', detail, {",
+        "if (!this.limits.mayThrow && !detail.includes('ENOSPC'))\n      return this.fail('no program throws', detail, {",
+      ),
+    ),
+  ],
   'test/outside/database-runs.test.ts': [
     bug(
       'valkey-syncs-by-default',

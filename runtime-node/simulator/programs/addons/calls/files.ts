@@ -1,21 +1,13 @@
 /** The file system calls of a native addon. They use the simulated disk, and the same descriptors as `fs`. */
 
 import { constants } from 'node:fs';
-import {
-  DEVICE,
-  FileFailure,
-  FOLDER,
-  LINK,
-  MAY_READ,
-  MAY_WRITE,
-  type Inode,
-} from '../../kernel/files/inode.js';
+import { DEVICE, FOLDER, LINK, MAY_READ, MAY_WRITE, type Inode } from '../../kernel/files/inode.js';
 import type { LockKind } from '../../kernel/files/locks.js';
 import { makeLink, setMode, setTimes } from '../../node-internals/fs/compound-calls.js';
 import { openFiles, type OpenFiles } from '../../node-internals/fs/open-files.js';
 import { statNumbers } from '../../node-internals/fs/values.js';
 import { cText, readBytes, readText, readWord, WORD, writeBytes } from '../native.js';
-import { each, failure, handler, type Answer, type Handler, type Handlers, type Space } from '../space.js';
+import { each, failure, handler, type Answer, type Handlers, type Space } from '../space.js';
 import { threadsOf } from '../threads.js';
 import { storeMappings } from './memory.js';
 
@@ -281,18 +273,4 @@ const LOCKS: Handlers = {
   }),
 };
 
-/** Records that a call has failed with ENOSPC, because the addon will report that in its own words, without the code. */
-const notingFullDisk =
-  (answer: Handler): Handler =>
-  (space) => {
-    try {
-      return answer(space);
-    } catch (error) {
-      if (error instanceof FileFailure && error.code === 'ENOSPC') space.process.kernel.files.refusedAddon();
-      throw error;
-    }
-  };
-
-export const FILE_CALLS: Handlers = Object.fromEntries(
-  Object.entries({ ...DATA, ...NAMES, ...LOCKS }).map(([name, answer]) => [name, notingFullDisk(answer)]),
-);
+export const FILE_CALLS: Handlers = { ...DATA, ...NAMES, ...LOCKS };

@@ -15,7 +15,6 @@ interface Active {
 }
 
 export class FileFaults {
-  wasFull = false;
   /** The faults that have taken effect. The host collects them after each step. */
   readonly faultEffects: FileFault['type'][] = [];
   readonly #active: Active[] = [];
@@ -25,7 +24,6 @@ export class FileFaults {
     const { type } = fault;
     const amount =
       type === 'FullDisk' ? (fault.freeBytes ?? 0) : type === 'SlowDisk' ? fault.syncMs : fault.nth;
-    this.wasFull ||= type === 'FullDisk';
     if (!isOver) return void this.#active.push({ type, amount, left: amount });
     const place = this.#active.findIndex((each) => each.type === type && each.amount === amount);
     if (place >= 0) this.#active.splice(place, 1);
