@@ -96,7 +96,7 @@ it.each([
     /^unknown[^]*\nuntested: "all is well" was judged in no seed.* operator .*without `--profile operator`/,
   ],
   [undefined, 3, 2, /^valid[^]*"all is well" was judged to the end in 1 of 2 seeds/],
-  [undefined, 3, 1, /^valid[^]*"all is well" was judged to the end in 0 of 1 seed/],
+  [undefined, 3, 1, /^unknown[^]*"all is well" was judged to the end in 0 of 1 seed/],
 ])(
   'a sweep of the profile %s from seed %i says what the operator left unjudged',
   async (profile, from, seeds, text) => {
@@ -199,6 +199,7 @@ it.each(['branches', 'a loop'])('parallel calls may share an input that %s chang
       const made = () => call(log.of(id), Object.assign(progress, { open: progress.open + 1 }));
       yield* all<unknown>(who === 'branches' ? [report(), report()] : [made(), made()]);
     },
+    ...(who === 'a loop' && { readInputs: 'whenMade' as const }),
     messages,
   });
   const system = entitySystem([counting, log]);

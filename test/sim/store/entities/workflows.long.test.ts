@@ -19,7 +19,7 @@ function sweep(whole: ReturnType<typeof entitySystem>, profile: string, seeds: n
 }
 
 it.each([
-  ['cluster', 6],
+  ['cluster', 7],
   ['no-cluster', 6],
 ])('long and wide runs keep the guarantees (%s)', (profile, seeds) => {
   const { failures, reached } = sweep(rows, profile, seeds);
