@@ -146,11 +146,13 @@ it('nor is it in a command that the model does not follow', () => {
   });
   const scenario = calm(system);
   const settings = { ...(scenario.settings as object), modelledCommands: 0 };
-  const workload = { ...scenario.workload, clients: 1, operationsPerClient: 8, untilCalm: false };
 
-  expect(runSystem(system as AnySystem, { ...scenario, settings, workload }).failure?.property).toBe(
-    'no command or read crashes',
-  );
+  const { failure } = runSystem(system as AnySystem, { ...scenario, settings });
+
+  expect(failure).toMatchObject({
+    property: 'no command or read crashes',
+    atUs: runSystem(system, scenario).failure?.atUs,
+  });
 });
 
 it('a run says what it has not checked', () => {
