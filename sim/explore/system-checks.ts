@@ -102,7 +102,9 @@ export function checksOf(exploration: Exploration): Checks {
   return {
     checked,
     judge,
-    notChecked: leftOut.map(({ name, why }) => ({ name, why })),
+    notChecked: leftOut
+      .filter(({ name }, place) => leftOut.findIndex((each) => each.name === name) === place)
+      .map(({ name, why }) => ({ name, why })),
     untested: [...new Map(untested.map((each) => [nameOf(each), each])).values()],
     accepted: [...new Set([...exploration.accepted, ...accepted])],
     warnings,

@@ -178,7 +178,10 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
     return refuseCaught(command, error);
   }
   const { abstraction } = formOf(whole).exploring;
-  const system = { ...(abstraction ?? withExploredStepLimit(whole)), accept: { ...whole.accept, ...flags.accept } };
+  const system = {
+    ...(abstraction ?? withExploredStepLimit(whole)),
+    accept: { ...whole.accept, ...flags.accept },
+  };
   const isAbstract = abstraction !== undefined;
   const { bounds, ...base } = isAbstract ? ABSTRACT_BOUND : DEFAULT_SYSTEM_BOUND;
   const bound: SystemBound = {
@@ -352,14 +355,28 @@ function describeChecks({ checks, verdict, limit }: ExploreResult<unknown>): rea
           notChecked.map(({ name, why }) => `${name}: ${why}`),
         )),
     ...rows('remedy', remedy === null ? [] : [remedy]),
-    ...rows('untested', untested.flatMap(linesOf)),
+    ...rows('untested', linesOf(untested)),
     ...rows('accepted', accepted),
     ...rows('warning', warnings),
   ];
 }
 
-function linesOf(each: Finding): readonly string[] {
-  return [each.text, `  if intended: --accept ${quoted(nameOf(each))}`];
+/** The checks that were left out have their own rows, so they share one line here. */
+function linesOf(untested: readonly Finding[]): readonly string[] {
+  const excuse = (name: string): string => `  if intended: --accept ${quoted(name)}`;
+  const skipped = untested.filter(({ rule }) => rule === 'a check is not explored');
+  const [first, second] = skipped;
+  return [
+    ...untested
+      .filter((each) => !skipped.includes(each))
+      .flatMap((each) => [each.text, excuse(nameOf(each))]),
+    ...(first === undefined
+      ? []
+      : [
+          skipped.map(({ place }) => place).join('; '),
+          excuse(second === undefined ? nameOf(first) : first.rule),
+        ]),
+  ];
 }
 
 function describeSettings(settings: Readonly<Record<string, unknown>>): string {
