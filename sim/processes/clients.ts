@@ -104,6 +104,8 @@ export interface Attempt {
   /** Whether the answer has the expected status, or one below 500. */
   readonly isAnswered: boolean;
   readonly isLast: boolean;
+  /** Whether an attempt of any client was open at the same time. */
+  readonly hasMetAnother: boolean;
   /** For a recorded request: its route, and whether the recording has this status for it or `notReplayed` lists it. */
   readonly recorded?: { readonly route: string; readonly isKnown: boolean } | undefined;
   describe(): string;

@@ -76,7 +76,8 @@ export interface HttpClientsOptions {
   readonly timeoutMs?: number;
   /**
    * A status of 500 or above in a run without faults fails, unless the request expects it, the recording has it for that route, or
-   * `notReplayed` lists the route. `'allow'` says that the service may answer so anyway.
+   * `notReplayed` lists the route. Requests that overlap may get 503.
+   * `'allow'` says that the service may answer so anyway.
    */
   readonly serverErrors?: 'fail' | 'allow';
   /** The faults that may be injected on the clients' host. Default: `['network']`. */

@@ -87,6 +87,7 @@ export class Driver implements RunningClients {
   readonly #history: (Omit<Operation<unknown, unknown>, 'id'> | undefined)[] = [];
   #unanswered: ReturnType<RunningClients['waitsFor']>;
   #isDone = false;
+  #endedAttempts = 0;
   readonly #recorded: RecordedLoad | undefined;
 
   constructor(
@@ -287,7 +288,11 @@ export class Driver implements RunningClients {
     let [attempts, wasConnected, isAnswered] = [0, false, false];
     for (;;) {
       const sentAtMs = this.world.nowUs / 1_000;
+      const endedBefore = this.#endedAttempts;
       const got = (result = yield order);
+      const hasMetAnother =
+        this.#endedAttempts > endedBefore || [...this.#clients.values()].some((each) => each.open.size > 0);
+      this.#endedAttempts += 1;
       const { status, error } = got;
       const isSuccess = status !== undefined && (expected?.includes(status) ?? isSuccessful(status));
       attempts += 1;
@@ -304,6 +309,7 @@ export class Driver implements RunningClients {
         isSuccess,
         isAnswered,
         isLast,
+        hasMetAnother,
         recorded: recorded && { route: recorded.route, isKnown: recorded.isKnown(status) },
         describe: () => describeAttempt(order, got),
       });

@@ -243,6 +243,15 @@ describe('a status from 500 without any fault', () => {
     expect(await failureOf([200, 500])).toBeUndefined();
   });
 
+  it('may be 503 only for a request that overlaps another', async () => {
+    const ofConflict = `response.writeHead(++count > 1 ? 503 : 200); await sleep(200); count -= 1; response.end();`;
+    const alone = await service(`response.writeHead(++count % 3 === 0 ? 503 : 200).end();`, { clients: 1 });
+    const { verdict, requests } = await run(await service(ofConflict), SEEDS.plain, 8);
+
+    expect([verdict, Object.keys(requests?.['get']?.misses ?? {})]).toEqual(['valid', ['503']]);
+    expect((await run(alone)).failure?.property).toBe('no server error without a fault');
+  });
+
   it('is none while the service starts, or under faults', async () => {
     const start = 'let isReady = false; setTimeout(() => (isReady = true), 3_000);';
     const starting = await service('response.writeHead(isReady ? 200 : 503).end();', {}, { start });

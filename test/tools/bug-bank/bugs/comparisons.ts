@@ -549,6 +549,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/simulator/programs/http-evidence.test.ts': [
     bug(
+      'conflict-503-fails',
+      'a 503 for a conflict fails',
+      edit('sim/processes/request-tally.ts', ' || attempt.hasMetAnother', ''),
+    ),
+    bug(
       'server-error-passes',
       'a status 500 without a fault passes',
       edit('sim/processes/request-tally.ts', "this.plan.serverErrors === 'allow'", 'true'),
