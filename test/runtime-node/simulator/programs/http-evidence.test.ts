@@ -12,7 +12,7 @@ import {
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
 import type { Scenario } from '../../../../sim/scenario/scenario.js';
 import { shrinkRun } from '../../../../sim/shrink/run.js';
-import { gapsInEvidence, warningsOf } from '../../../../sim/sweep/evidence.js';
+import { findingsOfCounts, gapsInEvidence, warningsOf } from '../../../../sim/sweep/evidence.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { runSystem } from '../../../../sim/system/run.js';
 import { runs } from '../../../support/tiers.js';
@@ -214,7 +214,9 @@ describe('the requests of a run', () => {
     );
 
     expect(report.requests?.['own']?.succeeded).toBe(1);
-    expect(warningsOf(report).join()).toContain('the final request "all" was skipped in 1 run');
+    expect(findingsOfCounts(report, false)).toContainEqual(
+      expect.objectContaining({ rule: 'a final request is never sent', place: 'all' }),
+    );
   });
 });
 
