@@ -127,7 +127,7 @@ export function proposeResults(work: Work): void {
   // 6. An operator takes the time back. It precedes the commands, or a steady load would put it off for ever.
   if (leadOf(work).resetsClock === true) return resetClock(work, tip, clock);
 
-  // Raft would refuse a further entry, and a batch would be turned away in its middle. The next commit brings a turn.
+  // Raft would probably refuse a further entry, so the commands would run in vain. The next commit brings a turn.
   const { uncommittedBytes } = group.raft;
   const { maxAppendBytes, maxUncommittedBytes } = state.tuning;
   if (!hasSlowCommand && uncommittedBytes > Math.max(0, maxUncommittedBytes - maxAppendBytes)) return;
@@ -379,7 +379,8 @@ function append(work: Work, heading: Heading, decisions: readonly Decision[], ne
     encodeResults({ ...heading, decisions, digest: digestOf(newest.replica.contents) }),
   );
   if (proposal.type === 'Refused') {
-    refuseQueue(work, proposal.why);
+    // A full log waits for a commit, which brings a turn. A batch that is turned away in its middle might never get to its end.
+    if (proposal.why !== 'overloaded') refuseQueue(work, proposal.why);
     return false;
   }
   // Rule 1. With another index, the commit of another entry would release these answers.

@@ -155,6 +155,19 @@ describe('when the time is up', () => {
 
     expect(cluster.ask(batch)).toMatchObject({ outcomes: [1, 2, 3].map(done) });
   });
+
+  it('so does one whose next entry is larger than the room that is left', () => {
+    const cluster = finalizedCluster(map, { maxUncommittedBytes: 1_000, maxAppendBytes: 1 });
+    const commands = ['a', 'b', 'c'].map((key) => [key.repeat(600), 1]);
+    isolate(cluster, 1);
+
+    const answer = cluster.begin({ ...batch, commands });
+    cluster.run(20);
+    cluster.delays = () => [0];
+    cluster.run(2_000);
+
+    expect(answer()).toMatchObject({ outcomes: [1, 2, 3].map(done) });
+  });
 });
 
 it.each([

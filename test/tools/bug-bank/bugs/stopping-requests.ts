@@ -16,15 +16,11 @@ export const STOPPING_REQUESTS: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
-  'test/sim/replicated/history.test.ts': [
+  'test/core/replicated/results.test.ts': [
     bug(
       'replicated-batch-cut-by-full-log',
       'a batch is turned away in its middle whenever the uncommitted log is full',
-      edit(
-        'core/replicated/proposing.ts',
-        '!hasSlowCommand && uncommittedBytes >',
-        'false && uncommittedBytes >',
-      ),
+      edit('core/replicated/proposing.ts', "proposal.why !== 'overloaded'", 'true'),
     ),
   ],
   'test/core/replicated/budgets.test.ts': [
