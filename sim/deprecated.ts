@@ -226,9 +226,9 @@ export {
   /** @deprecated */ joinStretches,
   /** @deprecated */ remainingSeeds,
   /** @deprecated */ neverReached,
-  /** @deprecated */ verdictOf,
   /** @deprecated */ wouldHaveShown,
 } from './sweep/report.js';
+export { /** @deprecated */ verdictOf } from './sweep/verdict.js';
 export { /** @deprecated */ ENOUGH_SEEDS } from './system/property.js';
 export { /** @deprecated */ chooseProfile } from './system/choose-profile.js';
 export {

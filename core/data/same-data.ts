@@ -1,6 +1,6 @@
 /** Compares data by its contents, so that a copy counts as its original. The order of fields and entries counts, as it does in storage. */
 
-import { equalBytes } from '../collections/equal-bytes.js';
+import { equalBytes } from './equal-bytes.js';
 import { isDate } from './date.js';
 import { mixBytes, mixText } from './digest.js';
 

@@ -1,6 +1,7 @@
 /** The checks of a client's message, before it is proposed. */
 
-import { equalBytes } from '../collections/equal-bytes.js';
+import { withSortedFields } from '../data/sorted-fields.js';
+import { equalBytes } from '../data/equal-bytes.js';
 import { sha256 } from '../collections/sha256.js';
 import { decodeOrThrow, isDefaultCodec } from '../data/codec.js';
 import { isDate } from '../data/date.js';
@@ -52,17 +53,6 @@ export function digestOfMessage({ codec }: Entity, message: Uint8Array): string 
     bytes = message;
   }
   return sha256(bytes).slice(0, DIGEST_LENGTH);
-}
-
-export function withSortedFields(data: unknown): unknown {
-  if (typeof data !== 'object' || data === null) return data;
-  if (Array.isArray(data)) return data.map(withSortedFields);
-  if (data instanceof Set) return new Set([...data].map(withSortedFields));
-  if (data instanceof Map) return new Map(withSortedFields([...data]) as [unknown, unknown][]);
-  const prototype: unknown = Object.getPrototypeOf(data);
-  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return data;
-  const fields = Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(fields.map(([name, value]) => [name, withSortedFields(value)]));
 }
 
 /** Whether a repeated request has the same message. The order of fields does not count. */

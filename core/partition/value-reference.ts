@@ -6,7 +6,7 @@
  * on every replica, whether the bytes are in memory or not.
  */
 
-import { equalBytes } from '../collections/equal-bytes.js';
+import { equalBytes } from '../data/equal-bytes.js';
 import { sha256 } from '../collections/sha256.js';
 import { ImpossibleState } from '../machine/assert.js';
 import type { LogIndex } from '../machine/units.js';

@@ -1,6 +1,6 @@
 /** Copies, measures and digests the input of a workflow step, all without encoding it as text. */
 
-import { equalBytes } from '../collections/equal-bytes.js';
+import { equalBytes } from '../data/equal-bytes.js';
 import { budgetFor, COUNTED_EXCESS, spend, type Budget } from '../data/budget.js';
 import { decodeOrThrow, isDefaultCodec, type DataCodec } from '../data/codec.js';
 import { dateAt, isDate } from '../data/date.js';

@@ -3,7 +3,7 @@
 import { sha256 } from '../collections/sha256.js';
 import { writeValue } from '../data/tagged-json.js';
 import { utf8Bytes } from '../data/utf8.js';
-import { withSortedFields } from '../entities/client-message.js';
+import { withSortedFields } from '../data/sorted-fields.js';
 import { isEffect } from '../machine/effect.js';
 import type { EntityAtId } from '../machine/entity.js';
 import { entityKey } from '../operations/entity-command.js';

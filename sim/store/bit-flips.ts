@@ -7,7 +7,7 @@
 import { isStateKey } from '../../core/actors/background-writer/journal.js';
 import { indexInKey, valueKey } from '../../core/actors/background-writer/value-records.js';
 import { isStateUnusable } from '../../core/actors/damage.js';
-import { equalBytes } from '../../core/collections/equal-bytes.js';
+import { equalBytes } from '../../core/data/equal-bytes.js';
 import { radixGet } from '../../core/collections/radix-array.js';
 import { COLD_PREFIX } from '../../core/machine/machine.js';
 import { groupId, logIndex } from '../../core/machine/units.js';

@@ -3,7 +3,8 @@
 import { many } from '../story/rows.js';
 import { keyOf, meantByEntry } from '../system/accept.js';
 import { nameOf } from '../system/findings/finding.js';
-import { seedsDone, sortedFindingsOf, type SweepFailure, type SweepReport } from './report.js';
+import { seedsDone, type SweepFailure, type SweepReport } from './report.js';
+import { sortedFindingsOf } from './verdict.js';
 
 /** The failures with one verdict, property and place. */
 export interface FailureGroup {

@@ -1,8 +1,9 @@
 /** Finds different calls that share a named idempotency key. An outside service acts only on the first of them. */
 
 import { dataCodec, decodeOrThrow } from '../../core/data/codec.js';
+import { withSortedFields } from '../../core/data/sorted-fields.js';
+import { writeValue } from '../../core/data/tagged-json.js';
 import { namesItsKey, type Effect } from '../../core/machine/effect.js';
-import { digestOfData } from '../../core/workflows/step-identity.js';
 import { PropertyBroken } from '../world/state.js';
 import { acceptedAs, type FailureOptions } from './accept.js';
 import type { FakeAttempt } from './fakes.js';
@@ -14,7 +15,7 @@ export const OWN_KEYS = 'different calls have different keys';
 interface Call {
   readonly effect: string;
   readonly input: unknown;
-  readonly digest: string;
+  readonly text: string;
 }
 
 export class SharedKeys {
@@ -31,10 +32,10 @@ export class SharedKeys {
   see({ effect, input: bytes, key }: Pick<FakeAttempt, 'effect' | 'input' | 'key'>): void {
     if (!this.effects.some((each) => each.name === effect && namesItsKey(each))) return;
     const input = decodeOrThrow(dataCodec(), bytes, 'the input');
-    const call = { effect, input, digest: digestOfData(input) };
+    const call = { effect, input, text: writeValue(withSortedFields(input)) };
     const first = this.#calls.get(key) ?? call;
     this.#calls.set(key, first);
-    if (first.effect === effect && first.digest === call.digest) return;
+    if (first.effect === effect && first.text === call.text) return;
     const place = [...new Set([first.effect, effect])].sort((a, b) => (a < b ? -1 : 1)).join(' and ');
     const accepted = acceptedAs(this.accept, { property: OWN_KEYS, detail: '', place });
     if (accepted !== undefined) return void (this.#accepted[accepted] = 1);

@@ -3,7 +3,7 @@
  * answers the message without a write.
  */
 
-import { equalBytes } from '../../collections/equal-bytes.js';
+import { equalBytes } from '../../data/equal-bytes.js';
 import { fifoPop } from '../../collections/fifo.js';
 import { mapDelete, mapSet } from '../../collections/ordered-map.js';
 import { outboxChanges } from '../../entities/outbox-changes.js';

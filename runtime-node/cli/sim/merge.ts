@@ -1,7 +1,8 @@
 /** `wavetank merge`: combines the reports of a sweep's shards. */
 
 import { Command } from 'commander';
-import { mergeSweeps, remainingSeeds, verdictOf, type SweepFailure } from '../../../sim/sweep/report.js';
+import { mergeSweeps, remainingSeeds, type SweepFailure } from '../../../sim/sweep/report.js';
+import { verdictOf } from '../../../sim/sweep/verdict.js';
 import { STORE_SYSTEM } from '../../../sim/system/forms.js';
 import { refuseCaught } from '../shared/refuse.js';
 import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';

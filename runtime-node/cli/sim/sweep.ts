@@ -1,7 +1,8 @@
 /** A sweep of `wavetank sim`: passes the flags to the library, and prints its result. */
 
 import type { Command } from 'commander';
-import { seedsDone, verdictOf, type SweepReport } from '../../../sim/sweep/report.js';
+import { seedsDone, type SweepReport } from '../../../sim/sweep/report.js';
+import { verdictOf } from '../../../sim/sweep/verdict.js';
 import type { FailureReport } from '../../../sim/story/report.js';
 import type { Verdict } from '../../../sim/system/system.js';
 import { sweepHooksOf } from '../../simulator/sweep/hooks.js';

@@ -2,14 +2,8 @@
 
 import { fileURLToPath } from 'node:url';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
-import {
-  failureOfSeed,
-  neverReached,
-  seedsDone,
-  untestedBy,
-  verdictOf,
-  type SweepReport,
-} from '../../../sim/sweep/report.js';
+import { failureOfSeed, neverReached, seedsDone, type SweepReport } from '../../../sim/sweep/report.js';
+import { untestedBy, verdictOf } from '../../../sim/sweep/verdict.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { printable } from '../../support/terminal.js';
 import { loadScenario } from '../sweep/scenario-file.js';

@@ -4,7 +4,8 @@ import { existsSync } from 'node:fs';
 import { relative, sep } from 'node:path';
 import { findingsOfComparison } from '../../../sim/sweep/comparison-summary.js';
 import { groupsOf } from '../../../sim/sweep/groups.js';
-import { verdictOf, type SweepReport } from '../../../sim/sweep/report.js';
+import { type SweepReport } from '../../../sim/sweep/report.js';
+import { verdictOf } from '../../../sim/sweep/verdict.js';
 import { keyOf } from '../../../sim/system/accept.js';
 import type { Findings } from './findings.js';
 

@@ -16,16 +16,13 @@ import { IMPURE } from '../../../sim/system/guard.js';
 import { warningLines } from '../../../sim/system/outcome.js';
 import {
   isOfCalmRun,
-  isThorough,
   neverReached,
   seedsDone,
-  sortedFindingsOf,
-  untestedBy,
-  verdictOf,
   wouldHaveShown,
   type SweepFailure,
   type SweepReport,
 } from '../../../sim/sweep/report.js';
+import { isThorough, sortedFindingsOf, untestedBy, verdictOf } from '../../../sim/sweep/verdict.js';
 import { unjudgedLines } from '../../../sim/sweep/unjudged.js';
 
 /** The command that runs a failure again. */

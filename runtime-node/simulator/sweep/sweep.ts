@@ -13,12 +13,12 @@ import {
   firstSeedForRareGoals,
   goalsOf,
   isOfCalmRun,
-  needsMoreSeeds,
   seedsDone,
   seedsToRun,
   type SweepFailure,
   type SweepReport,
 } from '../../../sim/sweep/report.js';
+import { needsMoreSeeds } from '../../../sim/sweep/verdict.js';
 import { ALL_PROFILES, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import { addOutcomes } from '../../../sim/system/outcome.js';

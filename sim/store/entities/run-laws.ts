@@ -3,7 +3,7 @@
  * the executions (`run-ledger.ts`).
  */
 
-import { equalBytes } from '../../../core/collections/equal-bytes.js';
+import { equalBytes } from '../../../core/data/equal-bytes.js';
 import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import { isSameData, isSameMessage } from '../../../core/entities/client-message.js';
 import { outboxChanges } from '../../../core/entities/outbox-changes.js';

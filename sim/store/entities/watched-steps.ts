@@ -3,7 +3,7 @@
  * gets, independently of what the run has recorded.
  */
 
-import { equalBytes } from '../../../core/collections/equal-bytes.js';
+import { equalBytes } from '../../../core/data/equal-bytes.js';
 import { dataCodec } from '../../../core/data/codec.js';
 import { isEffect } from '../../../core/machine/effect.js';
 import type { Entity, EntityAtId } from '../../../core/machine/entity.js';

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { describeSweep } from '../../../runtime-node/simulator/sweep/sweep-text.js';
 import { evidenceLines, findingsOfCounts, gapsInEvidence, warningsOf } from '../../../sim/sweep/evidence.js';
 import { nameOf, sortFindings } from '../../../sim/system/findings/finding.js';
-import { beginSweep, verdictOf } from '../../../sim/sweep/report.js';
+import { beginSweep } from '../../../sim/sweep/report.js';
+import { verdictOf } from '../../../sim/sweep/verdict.js';
 import {
   addOutcomes,
   MAX_DOUBTS,
@@ -74,7 +75,9 @@ it('leaves a property untested that had nothing to judge, unless silence is what
 
 it('leaves a final request untested that no run has sent, but not one that some runs have skipped', () => {
   const sorted = (sent: number) =>
-    sortFindings(findingsOfCounts({ requests: { sum: { group: 'final', sent, succeeded: sent, skipped: 2 } } }, false));
+    sortFindings(
+      findingsOfCounts({ requests: { sum: { group: 'final', sent, succeeded: sent, skipped: 2 } } }, false),
+    );
 
   expect(sorted(0).untested.map(nameOf)).toEqual(['a final request is never sent: sum']);
   expect(sorted(1)).toMatchObject({ untested: [], warnings: [expect.stringContaining('skipped in 2 runs')] });

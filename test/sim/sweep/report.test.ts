@@ -8,12 +8,12 @@ import {
   mergeSweeps,
   neverReached,
   remainingSeeds,
-  verdictOf,
   wouldHaveShown,
   type Shard,
   type SweepPlan,
   type SweepReport,
 } from '../../../sim/sweep/report.js';
+import { verdictOf } from '../../../sim/sweep/verdict.js';
 
 const PLAN: SweepPlan = {
   version: '1.0.0',

@@ -11,7 +11,8 @@ import {
   type Scenario,
 } from '../../../sim/index.js';
 import { reportFailure } from '../../../sim/story/report.js';
-import { beginSweep, createTally, verdictOf } from '../../../sim/sweep/report.js';
+import { beginSweep, createTally } from '../../../sim/sweep/report.js';
+import { verdictOf } from '../../../sim/sweep/verdict.js';
 import { warningsOf } from '../../../sim/sweep/evidence.js';
 import { MAX_TYPES, MessageCounter, sizeOfData } from '../../../sim/system/costs.js';
 import { defined } from '../../support/defined.js';

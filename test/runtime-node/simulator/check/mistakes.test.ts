@@ -15,7 +15,7 @@ import type { Observed } from '../../../../sim/processes/observed.js';
 import { defineReplicated } from '../../../../sim/replicated/define.js';
 import type { EntityWorld } from '../../../../sim/store/entities/application.js';
 import { entitySystem } from '../../../../sim/store/entities/system.js';
-import { verdictOf } from '../../../../sim/sweep/report.js';
+import { verdictOf } from '../../../../sim/sweep/verdict.js';
 import { CHECK_KINDS, type CheckKind } from '../../../../sim/system/checks.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { defineSystem } from '../../../../sim/system/define.js';

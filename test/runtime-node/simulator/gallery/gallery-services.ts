@@ -7,7 +7,8 @@ import type * as Recording from '../../../../runtime-node/simulator/gallery/reco
 import type * as Loading from '../../../../runtime-node/systems/load-system.js';
 import type * as Sweep from '../../../../runtime-node/simulator/sweep/sweep.js';
 import type { FailureReport } from '../../../../sim/story/report.js';
-import { seedsDone, verdictOf } from '../../../../sim/sweep/report.js';
+import { seedsDone } from '../../../../sim/sweep/report.js';
+import { verdictOf } from '../../../../sim/sweep/verdict.js';
 
 // The examples import the built package, and must share its modules with the sweep.
 const built = (path: string): Promise<unknown> =>

@@ -9,7 +9,7 @@ import { FirstFindings, MAX_REPORTS } from '../../../../runtime-node/simulator/s
 import { describeSweep } from '../../../../runtime-node/simulator/sweep/sweep-text.js';
 import { runSweep } from '../../../../runtime-node/simulator/sweep/sweep.js';
 import { groupsOf } from '../../../../sim/sweep/groups.js';
-import { verdictOf } from '../../../../sim/sweep/report.js';
+import { verdictOf } from '../../../../sim/sweep/verdict.js';
 import { acceptedAs, keyOf } from '../../../../sim/system/accept.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
 import { placeInStack } from '../../../../sim/world/place.js';

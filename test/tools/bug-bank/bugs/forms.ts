@@ -39,7 +39,7 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'shared-key-passes',
       'calls with different inputs may share a key',
-      edit('sim/system/shared-keys.ts', ' && first.digest === call.digest', ''),
+      edit('sim/system/shared-keys.ts', ' && first.text === call.text', ''),
     ),
     bug(
       'accepted-key-ends-run',

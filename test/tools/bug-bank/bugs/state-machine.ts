@@ -44,7 +44,7 @@ export const STATE_MACHINE: readonly Bug[] = [
   bug(
     'prefix-is-equal',
     'a value equals any longer one that begins with it',
-    edit('core/collections/equal-bytes.ts', '  if (a.length !== b.length) return false;\n', ''),
+    edit('core/data/equal-bytes.ts', '  if (a.length !== b.length) return false;\n', ''),
   ),
   bug(
     'no-value-is-empty',
