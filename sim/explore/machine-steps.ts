@@ -18,7 +18,12 @@ import type { Breach } from './model.js';
 
 /** Converts an error of a step to a violation, if it is an error of the system and not of the model. */
 export function breachOf(error: unknown): Breach {
-  if (error instanceof PropertyBroken) return { property: error.property, detail: error.message, ...(error.place !== undefined && { place: error.place }) };
+  if (error instanceof PropertyBroken)
+    return {
+      property: error.property,
+      detail: error.message,
+      ...(error.place !== undefined && { place: error.place }),
+    };
   if (error instanceof ImpossibleState) return { property: 'assertions hold', detail: error.message };
   throw error;
 }

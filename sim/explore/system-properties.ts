@@ -59,7 +59,10 @@ export function modelled<State, Message, Stored, History>(
   ];
 }
 
-function clusterOf<State, Message, Stored>({ nodes }: World<State, Message, Stored, unknown>, lacks: (part: Lacking) => void): Cluster<State, Stored> {
+function clusterOf<State, Message, Stored>(
+  { nodes }: World<State, Message, Stored, unknown>,
+  lacks: (part: Lacking) => void,
+): Cluster<State, Stored> {
   const ids: readonly NodeId[] = nodes.map((_, i) => nodeId(i + 1));
   return {
     nowMs: Math.max(...nodes.map(({ now }) => Math.floor(now))),

@@ -82,7 +82,9 @@ export function replicatedAbstraction(code: TestedCode, runner: CheckRunner = ne
     machinesCheckedBy: (own, scenario) => replicatedAbstraction(code, own).machineOf(scenario),
     leftOutOfExploration: (settings) => [
       ...namesIn(eventually, atEnd).map((name) => skippedCheck(name)),
-      ...[...namesIn(sometimes), ...usesOfContext(code, (settings as Settings).choices)].map((name) => beyondBound(name)),
+      ...[...namesIn(sometimes), ...usesOfContext(code, (settings as Settings).choices)].map((name) =>
+        beyondBound(name),
+      ),
     ],
   };
 }

@@ -275,7 +275,11 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     machineCode: versions,
     ownJudge,
     leftOutOfExploration: () =>
-      Object.keys(atMost).map((limit) => ({ name: `atMost.${limit}`, why: 'an exploration has no costs', isCheck: true })),
+      Object.keys(atMost).map((limit) => ({
+        name: `atMost.${limit}`,
+        why: 'an exploration has no costs',
+        isCheck: true,
+      })),
     ...sizedStorm(plan),
     subject,
   };

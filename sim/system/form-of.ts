@@ -33,7 +33,10 @@ export interface SystemForm<Settings, S, M, Q, A, D> extends Form {
     ToolHints<Settings, S, M, Q, A, D>,
     'uncheckedMachineOf' | 'smallStorms' | 'extraWork'
   >;
-  readonly exploring: Listed<ToolHints<Settings, S, M, Q, A, D>, 'abstraction' | 'leftOutOfExploration' | 'ownJudge' | 'machinesCheckedBy'>;
+  readonly exploring: Listed<
+    ToolHints<Settings, S, M, Q, A, D>,
+    'abstraction' | 'leftOutOfExploration' | 'ownJudge' | 'machinesCheckedBy'
+  >;
   readonly showing: Listed<ToolHints<Settings, S, M, Q, A, D>, 'subjectFor' | 'hintFor'>;
 }
 

@@ -109,7 +109,8 @@ export function entityAbstraction(
   });
   return {
     ...system,
-    machinesCheckedBy: (runner, scenario) => entityAbstraction(name, all, { ...options, runner }).machineOf(scenario),
+    machinesCheckedBy: (runner, scenario) =>
+      entityAbstraction(name, all, { ...options, runner }).machineOf(scenario),
     leftOutOfExploration({ entity }) {
       const own = invariantNames(entities[entity] as Entity);
       const ofOthers = all.flatMap((other) => {
@@ -180,7 +181,8 @@ function handle(
     const mistake = record.failure ?? record.error;
     if (mistake !== '' && readStoredError(mistake) !== 'refused by run' && !isExcused(mistake, mayFail))
       throw new PropertyBroken(SUCCEEDS, mistake);
-    if (record.error === '' && record.state !== null) checkInvariants(entity, before, record, record.now, runner);
+    if (record.error === '' && record.state !== null)
+      checkInvariants(entity, before, record, record.now, runner);
   }, 0);
   // Drop the fields about the last message, so that equal states are explored once.
   const { version, state, timers, timersSet, now, journal } = record;

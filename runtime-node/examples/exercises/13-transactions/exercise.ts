@@ -172,7 +172,10 @@ export const exercise = defineExercise({
       name: 'read committed',
       points: 2,
       assumes: { linksLose: false, maxDown: 0 },
-      properties: ({ atEnd }) => [atEnd(ATOMIC, (_cluster, history) => areAtomic(history)), atEnd(RECENT, (_cluster, history) => areRecent(history))],
+      properties: ({ atEnd }) => [
+        atEnd(ATOMIC, (_cluster, history) => areAtomic(history)),
+        atEnd(RECENT, (_cluster, history) => areRecent(history)),
+      ],
       scenario: (drawn) => short(drawn, [], LATE),
       hint: 'Does a node show an append before it knows its place? Or has a read seen a transaction that was half applied?',
     },

@@ -9,7 +9,8 @@ export const server: typeof correct = {
   receive(state, message, context) {
     if (message.type === 'Confirm') return correct.receive?.(state, message, context);
     const isOfTerm = message.id.startsWith(`${context.raft().term}:`);
-    for (const id of isOfTerm ? Object.keys(state.reads) : []) correct.receive?.(state, { ...message, id }, context);
+    for (const id of isOfTerm ? Object.keys(state.reads) : [])
+      correct.receive?.(state, { ...message, id }, context);
   },
 };
 

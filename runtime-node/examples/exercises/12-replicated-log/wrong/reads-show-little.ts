@@ -6,7 +6,8 @@ import { replica } from '../reference.js';
 const changed: typeof replica = {
   ...replica,
   request(state, request, token, context) {
-    if (request.type === 'read' && state.waiting.size > 0) context.reply(token, { type: 'Values', values: [] });
+    if (request.type === 'read' && state.waiting.size > 0)
+      context.reply(token, { type: 'Values', values: [] });
     else replica.request?.(state, request, token, context);
   },
 };
