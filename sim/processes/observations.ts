@@ -115,8 +115,12 @@ export class Observations {
     return {
       ...(this.clientsHost !== undefined && { [THROWS]: true, [ANSWERS]: this.#hasExchanges }),
       ...(watcher.has('exchanged') && { 'watch.exchanged': this.#hasExchanges }),
-      // `logLine` always counts as checked, because a property may demand that nothing is logged.
-      ...(watcher.has('logLine') && { 'watch.logLine': true }),
+      // These need no input: a property may demand that nothing is logged, or that no process ends.
+      ...Object.fromEntries(
+        (['logLine', 'ended', 'unfinished', 'atEnd'] as const).flatMap((method) =>
+          watcher.has(method) ? [[`watch.${method}`, true]] : [],
+        ),
+      ),
       ...watcher.named?.checked(),
       ...(watcher.has('note') && { 'watch.note': this.#hasFacts }),
       ...(watcher.has('mailReceived') && { 'watch.mailReceived': this.#hasMails }),

@@ -1,22 +1,25 @@
 /**
- * Findings about checks that ran, but read fields that their input never had. Such a field may simply be optional: a correct
- * service never answers with an `error`. So a finding needs a second sign of a mistake, such as a field with a similar name.
+ * Findings about checks that ran, but read fields that their input never had. A check says with `??` that a field is optional.
  */
 
-import { distance } from '../../core/machine/spelling.js';
 import { oneLine } from '../story/rows.js';
 import { addFindings, finding, type Finding } from '../system/findings/finding.js';
 import type { Outcome } from '../system/outcome.js';
-import { partsOfKey, type Read } from '../system/reads.js';
+import { isNearly, partsOfKey, type Read } from '../system/reads.js';
 
 /** The paths of the arguments that the simulator makes itself. They always have all their fields, so a missing field is a mistake. */
-const OURS = ['exchange', 'cluster', 'cluster.up[]', 'history', 'history[]', 'world', 'line', 'seen'];
+const OURS = [
+  'exchange',
+  'cluster',
+  'cluster.up[]',
+  'history',
+  'history[]',
+  'world',
+  'line',
+  'seen',
+  'seen.exchanges[]',
+];
 const OFTEN_OPTIONAL = /^(err|errors?|code|message|reason|failure|leader|leaderId|then|toJSON)$/;
-/**
- * Matches the paths of objects that are usually unions of several kinds, such as messages, which explains why their fields vary.
- * Any other object with varying fields may be a dictionary.
- */
-const OF_SEVERAL_KINDS = /(^fact|\.(body|input|output|message|reply|rows\[\]))$/;
 const MAX_FIELDS_CHARS = 200;
 
 /**
@@ -37,8 +40,14 @@ export function findingsOfReads(
     if (read.type === 'Unlisted')
       return finding(
         'a check lists a Map as an object',
-        `${check} lists ${path} like a plain object, but it is a Map or Set, so the list is empty. Write \`[...it.values()]\``,
+        `${check} uses ${path} like a plain object, but it is a Map or Set, so it finds nothing there. Write \`[...it.values()]\` or \`it.get(key)\``,
         path,
+      );
+    if (read.type === 'Misspelt')
+      return finding(
+        'a check compares with a misspelt text',
+        `${check} compares ${path} with ${wanted.slice(1)}, which it never was. Did you mean ${JSON.stringify(read.meant)}?`,
+        `${path} is ${wanted.slice(1)}`,
       );
     if (read.type === 'Unmet')
       return finding(
@@ -52,7 +61,7 @@ export function findingsOfReads(
       .flatMap(([owner, field]) => (owner === parent ? [field] : []));
     const remedy = remedyFor(parent, name, read, found);
     if (remedy === undefined) return [];
-    const text = `${check} reads ${path}, which was never there. ${remedy}. If it is optional, give it a default with \`??\``;
+    const text = `${check} reads ${path}, which was never there. ${remedy}`;
     return finding('a check reads a missing field', text, path);
   });
   return addFindings(findings);
@@ -66,7 +75,7 @@ export function findingsOfReads(
 function remedyFor(
   parent: string,
   name: string,
-  { use, fields, isUniform, below }: Extract<Read, { type: 'Missing' }>,
+  { fields, isUniform, below }: Extract<Read, { type: 'Missing' }>,
   found: readonly string[],
 ): string | undefined {
   const isOurs = OURS.includes(parent);
@@ -78,21 +87,10 @@ function remedyFor(
     (isAlone || isOurs ? below : undefined);
   // If the objects vary and the check also reads a field that exists, that field may select a rare kind of object which has the
   // missing one. Then the missing field is no sign of a mistake.
-  const isNeeded = use !== 'tested' && (isUniform || (isAlone && OF_SEVERAL_KINDS.test(parent)));
-  if (!isOurs && !isNeeded && meant === undefined) return undefined;
-  const guess = meant === undefined ? '' : `Did you mean "${oneLine(meant, MAX_FIELDS_CHARS)}"? `;
-  return `${guess}The fields are ${oneLine(fields.join(', '), MAX_FIELDS_CHARS)}`;
-}
-
-/** Whether a name is a likely misspelling, such as `isPaid` for `paid`, `user_id` for `userId`, or `ballance` for `balance`. */
-function isNearly(written: string, field: string): boolean {
-  const plain = (text: string): string =>
-    text
-      .replace(/^(is|has)(?=[A-Z_])/, '')
-      .replace(/[_-]/g, '')
-      .toLowerCase();
-  const [a, b] = [plain(written), plain(field)];
-  return a === b || (a.length > 4 && a[0] === b[0] && !/\d/.test(a) && distance(a, b) <= 1);
+  if (!isOurs && !isUniform && !isAlone && meant === undefined) return undefined;
+  const list = `The fields are ${oneLine(fields.join(', '), MAX_FIELDS_CHARS)}`;
+  if (meant !== undefined) return `Did you mean "${oneLine(meant, MAX_FIELDS_CHARS)}"? ${list}`;
+  return isOurs ? list : `${list}. If it is spelt right and optional, give it a default with \`??\``;
 }
 
 function split(path: string): readonly [parent: string, name: string] {

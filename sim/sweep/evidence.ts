@@ -17,8 +17,6 @@ import { findingsOfReads } from './blind-checks.js';
 type Named = readonly [name: string, count: RequestCount];
 
 const CHECK_REQUESTS = 'Check the paths, bodies and credentials';
-/** These checks may rightly get no input: a property may demand that nothing is logged, or that no process ends. */
-const MAY_SEE_NOTHING = ['watch.logLine', 'watch.ended'];
 const REDIRECT = /^3(?!04)\d\d$/;
 const NO_REFUSAL = /^(?![234]\d\d$)/;
 /** Families of faults. One kind often has no effect by chance, but a whole family without effect says something about the system. */
@@ -78,9 +76,7 @@ export function findingsOfCounts(
     ...Object.entries(requests).flatMap(findingsOfRequest),
     // A check that is also in `checked` has its own finding.
     ...Object.keys(judged)
-      .filter(
-        (name) => judged[name] === 0 && !Object.hasOwn(checked, name) && !MAY_SEE_NOTHING.includes(name),
-      )
+      .filter((name) => judged[name] === 0 && !Object.hasOwn(checked, name))
       .map((name) => finding('a check saw nothing', `"${name}" never had anything to judge`, name)),
     ...Object.keys(written)
       .filter((name) => written[name] === 0)

@@ -3,11 +3,7 @@
  * several runs does not depend on their order.
  */
 
-/**
- * How a check uses a field: it compares the field with a string (`text`), or uses it as a `number`. Any other use is `tested`,
- * which also makes sense for an optional field. @opaque
- */
-export type FieldUse = 'tested' | 'text' | 'number';
+import { distance } from '../../core/machine/spelling.js';
 
 /**
  * What happened when a user's check read one field, such as that the field was missing. If the result is `Fine` in any run of a
@@ -15,13 +11,14 @@ export type FieldUse = 'tested' | 'text' | 'number';
  */
 export type Read =
   | { readonly type: 'Fine' }
-  /** The check passed a Map or Set to `Object.values` or a similar function, which does not list its entries. */
+  /** The check indexed a Map or Set, or passed it to `Object.values` or a similar function. Neither gives its entries. */
   | { readonly type: 'Unlisted' }
   /** The check can only fail if the field has a certain value, and the field never had that value. */
   | { readonly type: 'Unmet' }
+  /** The check compares the field with a text that it never was, but it had a similar one. */
+  | { readonly type: 'Misspelt'; readonly meant: string }
   | {
       readonly type: 'Missing';
-      readonly use: FieldUse;
       /** The fields that existed instead, sorted. `isUniform` says whether all objects had the same ones. */
       readonly fields: readonly string[];
       readonly isUniform: boolean;
@@ -31,14 +28,33 @@ export type Read =
 
 export const MAX_FIELDS = 30;
 
+/** Whether a name is a likely misspelling, such as `isPaid` for `paid`, `user_id` for `userId`, or `lats` for `last`. */
+export function isNearly(written: string, real: string): boolean {
+  const plain = (text: string): string =>
+    text
+      .replace(/^(is|has)(?=[A-Z_])/, '')
+      .replace(/[_-]/g, '')
+      .toLowerCase();
+  const [a, b] = [plain(written), plain(real)];
+  if (a === b) return true;
+  if (Math.max(a.length, b.length) < 4 || Math.abs(a.length - b.length) > 1 || a[0] !== b[0] || /\d/.test(a))
+    return false;
+  const letters = (text: string): string =>
+    text
+      .split('')
+      .sort((x, y) => (x < y ? -1 : 1))
+      .join('');
+  return distance(a, b) <= (letters(a) === letters(b) ? 2 : 1);
+}
+
 export function addReads(a: Read, b: Read): Read {
+  if (a.type === 'Misspelt' && b.type === 'Misspelt') return a.meant < b.meant ? a : b;
   if (a.type !== 'Missing' || b.type !== 'Missing') return a.type === 'Fine' ? a : b;
   const inOrder = <Text extends string>(texts: readonly Text[]): Text[] =>
     [...new Set(texts)].sort((x, y) => (x < y ? -1 : 1));
   const [below] = inOrder([a.below ?? [], b.below ?? []].flat());
   return {
     type: 'Missing',
-    use: a.use === b.use ? a.use : 'tested',
     fields: inOrder([...a.fields, ...b.fields]).slice(0, MAX_FIELDS),
     isUniform: a.isUniform && b.isUniform && a.fields.join() === b.fields.join(),
     ...(below !== undefined && { below }),

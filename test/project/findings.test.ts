@@ -33,6 +33,8 @@ const KINDS = {
     'torn rows',
   ],
   untested: [
+    'a check compares NaN',
+    'a check compares with a misspelt text',
     'a check is given up',
     'a check is never called',
     'a check is not explored',

@@ -7,6 +7,8 @@ export const OF_SWEEPS = {
   'a check saw nothing': 'untested',
   'a check reads a missing field': 'untested',
   'a check lists a Map as an object': 'untested',
+  'a check compares with a misspelt text': 'untested',
+  'a check compares NaN': 'untested',
   'a check reports nothing': 'untested',
   'a check names an unknown request': 'untested',
   'a check is switched off': 'untested',

@@ -68,7 +68,10 @@ it('shows a refusal before the timeouts that faults explain', () => {
 });
 
 it('leaves a property untested that had nothing to judge, unless silence is what it wants', () => {
-  const findings = findingsOfCounts({ judged: { idle: 0, busy: 3, 'watch.logLine': 0 } }, false);
+  const findings = findingsOfCounts(
+    { judged: { idle: 0, busy: 3, 'watch.logLine': 0 }, checked: { 'watch.logLine': true } },
+    false,
+  );
 
   expect(sortFindings(findings).untested.map(nameOf)).toEqual(['a check saw nothing: idle']);
 });

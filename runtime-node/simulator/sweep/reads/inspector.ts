@@ -7,9 +7,10 @@
 import { finding, type Finding } from '../../../../sim/system/findings/finding.js';
 import type { CheckSite, Inspector } from '../../../../sim/system/inspector.js';
 import type { Outcome } from '../../../../sim/system/outcome.js';
-import { addReads, keyOfRead, MAX_FIELDS, type Read } from '../../../../sim/system/reads.js';
+import { addReads, isNearly, keyOfRead, MAX_FIELDS, type Read } from '../../../../sim/system/reads.js';
 import { fieldsOf, findBelow, isMapOrSet, isObject, valuesAt } from './data.js';
 import { lostReportOf } from './lost-report.js';
+import { lostResultOf } from './lost-results.js';
 import { ITEMS, readsOf, VALUES, type Path, type Premise, type SourceRead } from './source-reads.js';
 import { parseFunction } from './syntax.js';
 
@@ -17,6 +18,7 @@ interface Analysis {
   readonly reads: readonly SourceRead[];
   readonly premises: readonly Premise[];
   readonly lostReport?: string | undefined;
+  readonly lostResult?: string | undefined;
 }
 
 interface Question {
@@ -36,19 +38,26 @@ const analyses = new Map<string, Analysis>();
 export function createInspector(): Inspector {
   const open = new WeakMap<object, { questions: readonly Question[] }>();
   const reads = new Map<string, Read>();
-  const silent: Finding[] = [];
+  const silent = new Map<string, Finding>();
+  const note = (each: Finding): void => void silent.set(each.text, each);
   /** By the name of a request: a check that compares with it. */
   const requestNames = new Map<string, string>();
 
   function begin(site: CheckSite, code: object): readonly Question[] {
-    const { reads: all, premises, lostReport } = analyse(code);
-    if (site.reportsByText === true && lostReport !== undefined)
-      silent.push(finding('a check reports nothing', `${site.name} ${lostReport}`, site.name));
+    const { reads: all, premises, lostReport, lostResult } = analyse(code);
+    const lost = (site.reportsByText === true ? lostReport : undefined) ?? lostResult;
+    if (lost !== undefined)
+      note(finding('a check reports nothing', `${site.name} ${lost}`, site.property ?? site.name));
     for (const { path, texts } of all)
       if (NAMES_OF_REQUESTS.includes(inWords(site, path)))
         for (const text of texts) requestNames.set(text, site.name);
     return [
-      ...all.flatMap((read) => [...fieldQuestion(site, read), ...listQuestion(site, read)]),
+      ...all.flatMap((read) => [
+        ...fieldQuestion(site, read),
+        ...listQuestion(site, read),
+        ...textQuestions(site, read),
+        ...numberQuestion(site, read, note),
+      ]),
       ...(site.hasPremises === true ? premises.map((premise) => premiseQuestion(site, premise)) : []),
     ];
   }
@@ -76,7 +85,7 @@ export function createInspector(): Inspector {
             name,
           ),
         );
-      return { reads: Object.fromEntries(reads), findings: [...silent, ...strangers] };
+      return { reads: Object.fromEntries(reads), findings: [...silent.values(), ...strangers] };
     },
   };
 }
@@ -87,7 +96,9 @@ function analyse(code: object): Analysis {
   if (analysis === undefined) {
     const tree = parseFunction(source);
     analysis =
-      tree === undefined ? { reads: [], premises: [] } : { ...readsOf(tree), lostReport: lostReportOf(tree) };
+      tree === undefined
+        ? { reads: [], premises: [] }
+        : { ...readsOf(tree), lostReport: lostReportOf(tree), lostResult: lostResultOf(tree) };
     if (analyses.size >= MAX_ANALYSES) analyses.clear();
     analyses.set(source, analysis);
   }
@@ -98,21 +109,19 @@ function fieldQuestion(site: CheckSite, { path, uses }: SourceRead): readonly Qu
   const name = path.at(-1) ?? '';
   if (!/^[^\d*+]/.test(name)) return [];
   const parent = path.slice(0, -1);
-  const use = (['tested', 'number', 'text'] as const).find((each) => uses.has(each)) ?? 'tested';
-  let calls = 0;
+  const isSampled = sampler();
   const describe = (owner: object, place: number): Read => {
     const fields = fieldsOf(owner)
       .toSorted((a, b) => (a < b ? -1 : 1))
       .slice(0, MAX_FIELDS);
     const below = place === 0 ? findBelow(owner, name) : undefined;
-    return { type: 'Missing', use, fields, isUniform: true, ...(below !== undefined && { below }) };
+    return { type: 'Missing', fields, isUniform: true, ...(below !== undefined && { below }) };
   };
   const ask = (given: readonly unknown[]): Read | undefined => {
     const owners = valuesAt(given, parent)?.filter(isObject);
     if (owners === undefined || owners.some((owner) => name in owner)) return FINE;
     if (owners.length === 0 || uses.has('guarded')) return undefined;
-    calls += 1;
-    if (calls > SAMPLE.firstCalls && calls % SAMPLE.thenEvery !== 0) return undefined;
+    if (!isSampled()) return undefined;
     return owners.slice(-SAMPLE.objects).map(describe).reduce(addReads);
   };
   return [{ key: keyOfRead(site.name, inWords(site, path)), ask }];
@@ -127,6 +136,48 @@ function listQuestion(site: CheckSite, { path, uses }: SourceRead): readonly Que
   return uses.has('listed') && !uses.has('guarded')
     ? [{ key: keyOfRead(site.name, inWords(site, path), 'listed'), ask }]
     : [];
+}
+
+function textQuestions(site: CheckSite, { path, texts }: SourceRead): readonly Question[] {
+  const words = inWords(site, path);
+  if (NAMES_OF_REQUESTS.includes(words)) return [];
+  return [...texts].map((text) => {
+    const isSampled = sampler();
+    let meant: string | undefined;
+    const ask = (given: readonly unknown[]): Read | undefined => {
+      // Once there is a suspicion, no call that refutes it may be missed.
+      if (meant === undefined && !isSampled()) return undefined;
+      const all = valuesAt(given, path);
+      if (all === undefined || all.includes(text)) return FINE;
+      meant ??= [...new Set(all)].find(
+        (each): each is string => typeof each === 'string' && isNearly(text, each),
+      );
+      return meant === undefined ? undefined : { type: 'Misspelt', meant };
+    };
+    return { key: keyOfRead(site.name, words, `=${JSON.stringify(text)}`), ask };
+  });
+}
+
+/** Every comparison with NaN is false. A number can become NaN at any time, so this question stays open. */
+function numberQuestion(
+  site: CheckSite,
+  { path, uses }: SourceRead,
+  note: (each: Finding) => void,
+): readonly Question[] {
+  const words = inWords(site, path);
+  const isSampled = sampler();
+  const text = `${site.name} computes with ${words}, which is NaN, so each comparison is false. Look for a missing or misspelt field where it is written`;
+  const ask = (given: readonly unknown[]): undefined => {
+    if (isSampled() && valuesAt(given, path)?.includes(Number.NaN) === true)
+      note(finding('a check compares NaN', text, words));
+  };
+  return uses.has('number') ? [{ key: keyOfRead(site.name, words, 'NaN'), ask }] : [];
+}
+
+/** Returns a function that tells, call by call, whether to look closely. */
+function sampler(): () => boolean {
+  let calls = 0;
+  return () => (calls += 1) <= SAMPLE.firstCalls || calls % SAMPLE.thenEvery === 0;
 }
 
 function premiseQuestion(site: CheckSite, { path, text }: Premise): Question {

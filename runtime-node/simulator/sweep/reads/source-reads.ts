@@ -4,7 +4,6 @@
  */
 
 import type { AnyNode, CallExpression, Function as FunctionNode } from 'acorn';
-import type { FieldUse } from '../../../../sim/system/reads.js';
 import { childrenOf, isFunction, nameOf, nodesIn, textOf } from './syntax.js';
 
 /** The index of an argument, followed by field names or the steps `ITEMS` and `VALUES`. */
@@ -16,8 +15,11 @@ export const VALUES = '+';
 
 export interface SourceRead {
   readonly path: Path;
-  /** How the value is used. `guarded`: the function expects that it may be missing. `listed`: it goes to `Object.values` or the like. */
-  readonly uses: Set<FieldUse | 'guarded' | 'listed'>;
+  /**
+   * How the value is used. `guarded`: the function expects that it may be missing. `listed`: it is indexed, or goes to `Object.values`
+   * or the like. `number`: it is compared or computed with.
+   */
+  readonly uses: Set<'number' | 'guarded' | 'listed'>;
   /** The strings that the field is compared with. */
   readonly texts: Set<string>;
 }
@@ -39,7 +41,7 @@ type Use = Parameters<SourceRead['uses']['add']>[0];
 const MAX_READS = 64;
 const GIVES_LIST = ['filter', 'slice', 'sort', 'toSorted', 'reverse', 'toReversed', 'values'];
 const GIVES_ITEM = ['find', 'findLast', 'at', 'get'];
-const TESTS_ITEMS = ['filter', 'find', 'findLast', 'findIndex', 'some', 'every'];
+export const TESTS_ITEMS: readonly string[] = ['filter', 'find', 'findLast', 'findIndex', 'some', 'every'];
 
 export function readsOf(code: FunctionNode): { reads: readonly SourceRead[]; premises: readonly Premise[] } {
   const reads = new Map<string, SourceRead>();
@@ -111,11 +113,10 @@ export function readsOf(code: FunctionNode): { reads: readonly SourceRead[]; pre
     if (callee.type === 'MemberExpression' && callee.optional) use(target, 'guarded');
     const item = owner && below(target, VALUES);
     const [result] = given.map((each) => {
-      // Another function may test whether the value exists.
-      if (!isFunction(each)) return void use(visit(each, scope), 'tested');
+      if (!isFunction(each)) return void visit(each, scope);
       if (method === 'reduce') return apply(each, [undefined, item], scope);
       if (/^(sort|toSorted)$/.test(method)) return apply(each, [item, item], scope);
-      if (TESTS_ITEMS.includes(method)) return use(apply(each, [item], scope), 'tested');
+      if (TESTS_ITEMS.includes(method)) return apply(each, [item], scope);
       return apply(each, /^(map|flatMap|forEach)$/.test(method) ? [item] : [], scope);
     });
     // In place of the functions `states` and `fake`, the inspector gets the lists of their results.
@@ -136,7 +137,7 @@ export function readsOf(code: FunctionNode): { reads: readonly SourceRead[]; pre
       (other.type === 'UnaryExpression' && other.operator === 'void');
     if (/^([<>]=?|[-*/%])$/.test(operator)) use(value, 'number');
     else if (operator === 'instanceof' || (/^[!=]==?$/.test(operator) && isNothing)) use(value, 'guarded');
-    else if (/^[!=]==?$/.test(operator) && text !== undefined) use(value, 'text', text);
+    else if (/^[!=]==?$/.test(operator) && text !== undefined) use(value, undefined, text);
   }
 
   function visit(node: AnyNode, scope: Scope): Value {
@@ -153,13 +154,16 @@ export function readsOf(code: FunctionNode): { reads: readonly SourceRead[]; pre
       const owner = use(visit(node.object, scope), node.optional ? 'guarded' : undefined);
       if (!node.computed) return fieldOf(owner, nameOf(node) ?? '');
       visit(node.property, scope);
+      // A symbol may name a method of a Map.
+      if (node.property.type !== 'MemberExpression' || nameOf(node.property.object) !== 'Symbol')
+        use(owner, 'listed');
       const key = textOf(node.property);
       if (key === undefined) return below(owner, VALUES);
       return /^\w+$/.test(key) ? use(fieldOf(owner, key), 'guarded') : undefined;
     }
     if (node.type === 'LogicalExpression') {
-      const left = use(visit(node.left, scope), node.operator === '??' ? 'guarded' : 'tested');
-      use(visit(node.right, scope), 'tested');
+      const left = use(visit(node.left, scope), node.operator === '??' ? 'guarded' : undefined);
+      visit(node.right, scope);
       return node.operator === '??' ? left : undefined;
     }
     if (
@@ -193,10 +197,8 @@ export function readsOf(code: FunctionNode): { reads: readonly SourceRead[]; pre
     if (node.type === 'BinaryExpression') {
       compare(node.operator, values.get(node.left), node.right);
       compare(node.operator, values.get(node.right), node.left);
-    } else if (node.type === 'UnaryExpression')
-      use(values.get(node.argument), node.operator === 'typeof' ? 'guarded' : 'tested');
-    else if (node.type === 'IfStatement' || node.type === 'ConditionalExpression')
-      use(values.get(node.test), 'tested');
+    } else if (node.type === 'UnaryExpression' && node.operator === 'typeof')
+      use(values.get(node.argument), 'guarded');
     else if (node.type === 'SwitchStatement')
       for (const { test } of node.cases) if (test) compare('===', values.get(node.discriminant), test);
   }

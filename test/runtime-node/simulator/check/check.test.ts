@@ -153,9 +153,13 @@ it('goes on beyond its default seeds until a goal is reached, or is out of reach
     ...system,
     sometimes: ['the moon'],
     begin(scenario, context) {
-      if (scenario.seed === lucky) context.reach('the moon');
       seeds = Math.max(seeds, scenario.seed);
-      return system.begin(scenario, context);
+      const hooks = system.begin(scenario, context);
+      const judge: typeof hooks.judge = () => {
+        if (scenario.seed === lucky) context.reach('the moon');
+        return hooks.judge();
+      };
+      return { ...hooks, judge };
     },
   });
   let seeds = 0;

@@ -97,10 +97,10 @@ describe('check', () => {
     await expect(sweep({ watch: () => ({ unfinished: () => 'the job is not done' }) })).rejects.toThrow(
       /have not finished.*the job is not done/,
     );
-    await expect(sweep({ watch: () => ({ note: () => undefined }) })).rejects.toThrow(
-      'watch.note had nothing to check',
-    );
-    await expect(sweep({ sometimes: ['start', 'end'] })).rejects.toThrow(/reached: end$/);
+    await expect(sweep({ watch: () => ({ note: () => undefined }) })).rejects.toThrow('nothing was checked');
+    await expect(
+      sweep({ sometimes: ['start', 'end'], watch: () => ({ atEnd: () => undefined }) }),
+    ).rejects.toThrow(/reached: end$/);
     await expect(sweep({ processes: { changing } })).rejects.toThrow(
       'A second run of the seed went another way',
     );

@@ -53,6 +53,19 @@ describe('a check', () => {
       '(f) => f.stock < 0',
       'reads fact.stock, which was never there. The fields are own, paid, rows, seats, status',
     ],
+    ['(f) => !f.corrupt', 'give it a default with `??`'],
+    ['(f) => f.stock && f.stock < 0', 'fact.stock'],
+    ['(f) => f.total === f.paid', 'fact.total'],
+    ['(f) => new Set(f.rows.map((r) => r.last)).size < 2', 'fact.rows[].last'],
+    ['(f) => !f.piad', 'Did you mean "paid"?'],
+    ["(f) => f.seats['a']?.price < 0", 'it is a Map or Set'],
+    ["(f) => f.status === 'Free'", 'with "Free", which it never was. Did you mean "free"?'],
+    ['(f) => !f.rows.some((r) => { r.n < 0; })', 'gives `some` a function that returns nothing'],
+    [
+      '(f) => { f.rows.forEach((r) => { if (r.n) return false; }); return true; }',
+      '`forEach`, which drops it',
+    ],
+    ['(f) => f.rows.filter((r) => r.n).lenght > 0', 'reads "lenght" of the result of `filter`'],
     ['({ isPaid }) => !isPaid', 'Did you mean "paid"?'],
     ['(f) => !f.role', 'Did you mean "own.role"?'],
     ["(f) => { switch (f.type) { case 'ok': return 1; } }", 'fact.type'],
@@ -71,11 +84,14 @@ describe('a check', () => {
   });
 
   it.each([
-    '(f) => !f.corrupt',
+    '(f) => !(f.corrupt ?? false)',
+    "(f) => f.status === 'lost'",
+    '(f) => f.rows.filter((r) => { return r.n > 0; }).length > 0',
+    '(f) => { f.rows.forEach((r) => { if (r.n) return; seen.push(r); }); }',
+    '(f) => f.seats[Symbol.iterator]().next().done',
     "(f) => f.error === 'oversold' || f.leader > 3",
     '(f) => (f.stock ?? 0) < 0',
     '(f) => f.stock !== undefined && f.stock < 0',
-    '(f) => f.stock && f.stock < 0',
     "(f) => 'stock' in f && f.stock < 0",
     '({ stock = 0 }) => stock < 0',
     "(f) => f.own[f.status] > 0 || f.own['other'] > 0",
@@ -94,11 +110,27 @@ describe('a check', () => {
     expect(untestedIn(outcomeOf(source, SEAT))).toEqual([]);
   });
 
-  it('may read a key of a dictionary, or a field of a rare kind of fact', () => {
+  it('may read a field of a rare kind of fact, but needs a default for a key of a dictionary', () => {
     const counts = outcomeOf('(f) => f.counts.lost > 0', { counts: {} }, { counts: { kept: 1 } });
     const kinds = outcomeOf("(f) => f.type === 'c' && f.n > 0", { type: 'a' }, { type: 'b', m: 1 });
 
-    expect([counts, kinds].flatMap(untestedIn)).toEqual([]);
+    expect([counts, kinds].map(untestedIn)).toEqual([[expect.stringContaining('`??`')], []]);
+  });
+
+  it('may compare with a text that resembles another, if both occur', () => {
+    const facts = [
+      { type: 'read' },
+      ...Array.from({ length: 40 }, () => ({ type: 'read' })),
+      { type: 'ready' },
+    ];
+
+    expect(untestedIn(outcomeOf("(f) => f.type === 'ready'", ...facts))).toEqual([]);
+  });
+
+  it('cannot fail on a number that has become NaN', () => {
+    const outcome = outcomeOf('(f) => !(f.cents > 50)', { cents: 1 }, { cents: Number.NaN });
+
+    expect(untestedIn(outcome)).toEqual([expect.stringContaining('fact.cents, which is NaN')]);
   });
 
   it('may read a field that only another seed has, in either order', () => {
@@ -125,7 +157,7 @@ describe('a check', () => {
       hidden: new Proxy({}, { has: () => (calls += 1) > 0 }),
     };
 
-    const outcome = outcomeOf('(f) => f.own.n > 0 || f.hidden.n > 0 || f.other', fact);
+    const outcome = outcomeOf('(f) => f.own.n > 0 || f.hidden.n > 0', fact);
 
     expect([calls, untestedIn(outcome)]).toEqual([0, []]);
   });
@@ -193,7 +225,7 @@ describe('a sweep', () => {
     });
 
     expect(await sweep(system)).toMatchObject({
-      ...unknownWith('"b" lists states(…)'),
+      ...unknownWith('"b" uses states(…)'),
       // One seed is too few to say that it never is.
       warnings: expect.arrayContaining([
         expect.stringContaining('only fail if state.paid is true'),

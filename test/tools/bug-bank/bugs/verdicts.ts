@@ -35,6 +35,26 @@ export const VERDICTS: Readonly<Record<string, readonly Bug[]>> = {
       edit(`${SWEEP}/reads/data.ts`, 'value instanceof StoredMap', 'StoredMap === undefined'),
     ),
     bug(
+      'missing-flag-is-optional',
+      'a check of a flag that no state has is taken for an optional one',
+      edit('sim/sweep/blind-checks.ts', '!isUniform && !isAlone && ', ''),
+    ),
+    bug(
+      'callback-loses-result',
+      'a callback without `return` is not noticed',
+      edit(`${SWEEP}/reads/inspector.ts`, ' ?? lostResult;', ';'),
+    ),
+    bug(
+      'misspelt-text-passes',
+      'a comparison with a misspelt text is not noticed',
+      edit(`${SWEEP}/reads/inspector.ts`, 'isNearly(text, each)', 'false'),
+    ),
+    bug(
+      'nan-passes',
+      'a comparison with NaN is not noticed',
+      edit(`${SWEEP}/reads/inspector.ts`, 'includes(Number.NaN)', 'includes(Infinity)'),
+    ),
+    bug(
       'fakes-not-inspected',
       'a misspelt field of a fake is not found',
       edit(`${SWEEP}/reads/source-reads.ts`, " || method === 'fake'", ''),
