@@ -45,6 +45,7 @@ const KINDS = {
     'a check reports nothing',
     'a check saw nothing',
     'a condition is never met',
+    'a field is unknown',
     'a final request is never sent',
     'a finished step is used again',
     'a goal is never reached',

@@ -11,6 +11,7 @@ import { textsOf } from '../note.js';
 import { droppedAt } from './dropped.js';
 import { fieldOf, integerOf, itemsOf, nameOf, showForm, untagged, wordOf, type Form } from './form.js';
 import type { Outcome, RecordedOperation, Recording } from './recording.js';
+import { findingsOnFields, unknownInEvent, type UnknownField } from './unknown-fields.js';
 import { placeOf, refuseAt } from './unreadable.js';
 
 /** The process of Jepsen's fault injector. */
@@ -28,6 +29,7 @@ export interface HistoryEvent {
   readonly key: Form | undefined;
   readonly value: Form | undefined;
   readonly error: Form | undefined;
+  readonly unknownFields: readonly UnknownField[];
 }
 
 const eventTypes: readonly EventType[] = ['invoke', 'ok', 'fail', 'info'];
@@ -50,14 +52,16 @@ export function eventOf(text: string, form: Form): HistoryEvent {
     });
   }
   const error = fieldOf(form, 'error');
+  const operation = name === undefined || name.type === 'nil' ? '' : (wordOf(name) ?? showForm(name));
   return {
     at: form.at,
     process: process === undefined || process.type === 'nil' ? '' : (nameOf(process) ?? showForm(process)),
     type: known,
-    name: name === undefined || name.type === 'nil' ? '' : (wordOf(name) ?? showForm(name)),
+    name: operation,
     key: fieldOf(form, 'key'),
     value: fieldOf(form, 'value'),
     error: error === undefined || untagged(error).type === 'nil' ? undefined : error,
+    unknownFields: unknownInEvent(form, known, operation),
   };
 }
 
@@ -88,6 +92,10 @@ export function pairEvents(text: string, all: readonly HistoryEvent[], skipped: 
   const { orphans = [], ...rest } = paired;
   const findings = [
     ...skipped.findings,
+    ...findingsOnFields(
+      text,
+      ofClients.flatMap(({ unknownFields }) => unknownFields),
+    ),
     ...droppedAt(
       text,
       ofOthers.flatMap(({ at, name }) => (names.has(name) ? [at] : [])),

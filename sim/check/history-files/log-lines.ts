@@ -21,26 +21,55 @@ const nearEvent = /(?<!:type[ \t]+):invoke(?!\S)|(?<!\S)(?<!:\S+[ \t]+)\d+[ \t]+
 /** @throws UnreadableHistory */
 export function readLogLines(text: string): Recording {
   const events: HistoryEvent[] = [];
-  const dropped: number[] = [];
-  let otherLines = 0;
+  const dropped = new Set<number>();
+  const otherLines = new Map<number, string>();
   for (let start = 0; start < text.length;) {
     const lineEnd = text.indexOf('\n', start);
     const end = lineEnd === -1 ? text.length : lineEnd;
     const event = eventInLine(text, start, end);
+    const line = text.slice(start, end);
     if (event !== undefined) events.push(event);
-    else if (text.slice(start, end).trim() !== '') otherLines++;
-    if (hasUnreadEvent(text.slice(start, end))) dropped.push(start);
+    else if (line.trim() !== '') otherLines.set(start, line);
+    if (hasUnreadEvent(line)) dropped.add(start);
     start = end + 1;
   }
   if (events.length === 0) {
     refuseAt(text, 0, {
-      saw: `${otherLines} lines, none of them about an operation`,
+      saw: `${otherLines.size} lines, none of them about an operation`,
       expected: 'lines like "INFO  jepsen.util - 4 :invoke :read nil"',
       advice: 'Is it another form of history? Say --format edn or --format json.',
     });
   }
-  const cause = 'Write each event on a line of its own, as in "4 :invoke :read nil".';
-  return pairEvents(text, events, { otherLines, findings: droppedAt(text, dropped, cause) });
+  const isMisspelt = misspeltAmong(events);
+  for (const [start, line] of otherLines) if (isMisspelt(line)) dropped.add(start);
+  const findings = droppedAt(
+    text,
+    [...dropped].sort((a, b) => a - b),
+    'Write each event on a line of its own, as in "4 :invoke :read nil". Its type is :invoke, :ok, :fail or :info.',
+  );
+  return pairEvents(text, events, { otherLines: otherLines.size, findings });
+}
+
+/** Tells whether a line has a client and then one of the history's operations, with a wrong type between them or with none. */
+function misspeltAmong(events: readonly HistoryEvent[]): (line: string) => boolean {
+  const invocations = events.filter(({ process, type }) => process !== NEMESIS && type === 'invoke');
+  const clients = new Set(invocations.map(({ process }) => process.toLowerCase()));
+  const names = new Set(invocations.map(({ name }) => `:${name}`));
+  return (line) =>
+    withoutStrings(line)
+      .toLowerCase()
+      .split(/\s+/)
+      .some((word, place, words) => {
+        const isClient = /^\d+$/.test(word) || clients.has(word.replace(/^:/, ''));
+        // After a keyword, it is a value in a printed map.
+        if (!isClient || /^[{[(]*:/.test(words[place - 1] ?? '')) return false;
+        const [type = '', name = ''] = words.slice(place + 1, place + 3);
+        return names.has(type) || names.has(name) || (type.startsWith(':') && names.has(`:${name}`));
+      });
+}
+
+function withoutStrings(line: string): string {
+  return line.replace(/"(?:\\.|[^"\\])*"/g, '""');
 }
 
 /** Whether the line resembles an event before or after the one that is read. */
@@ -49,7 +78,7 @@ function hasUnreadEvent(line: string): boolean {
   // After a failure, the line may quote an operation.
   if (read?.[2] === 'fail' || read?.[2] === 'info') return false;
   const rest = read === null ? line : line.slice(0, read.index) + line.slice(read.index + read[0].length);
-  return nearEvent.test(rest.replace(/"(?:\\.|[^"\\])*"/g, '""'));
+  return nearEvent.test(withoutStrings(rest));
 }
 
 function eventInLine(text: string, start: number, end: number): HistoryEvent | undefined {
@@ -68,6 +97,7 @@ function eventInLine(text: string, start: number, end: number): HistoryEvent | u
     key: undefined,
     value,
     error,
+    unknownFields: [],
   };
 }
 

@@ -2,12 +2,33 @@
  * Our own JSON format of a history: one object for each operation, with its invocation and answer times.
  * `sim/docs/history-files.md` defines it.
  */
+import { textsOf } from '../note.js';
+import { droppedAt } from './dropped.js';
 import { fieldOf, integerOf, nameOf, showForm, wordOf, type Form } from './form.js';
-import type { Outcome, RecordedOperation } from './recording.js';
+import type { Outcome, RecordedOperation, Recording } from './recording.js';
+import { findingsOnFields, unknownInOperation } from './unknown-fields.js';
 import { refuseAt } from './unreadable.js';
 
 /** @throws UnreadableHistory */
-export function operationOf(text: string, form: Form): RecordedOperation {
+export function readOperations(text: string, entries: readonly Form[]): Recording {
+  const operations = entries.map((entry) => operationOf(text, entry));
+  const findings = [
+    ...findingsOnFields(text, entries.flatMap(unknownInOperation)),
+    ...droppedAt(
+      text,
+      entries.filter(hasUntimedAnswer).map(({ at }) => at),
+      'It has an "output", but without "end" it got no answer. Add "end", or "outcome": "unknown".',
+    ),
+  ];
+  return { text, operations, ignored: 0, findings, notes: textsOf(findings) };
+}
+
+function hasUntimedAnswer(form: Form): boolean {
+  const has = (member: string): boolean => (fieldOf(form, member)?.type ?? 'nil') !== 'nil';
+  return has('output') && !has('end') && !has('outcome');
+}
+
+function operationOf(text: string, form: Form): RecordedOperation {
   const transaction = fieldOf(form, 'transaction');
   const client = fieldOf(form, 'client');
   const name = fieldOf(form, 'op');

@@ -4,7 +4,7 @@ import { eventOf, inOrderOfIndex, pairEvents } from './events.js';
 import { fieldOf, itemsOf, showForm, untagged, type Form } from './form.js';
 import { readJson } from './json.js';
 import { readLogLines } from './log-lines.js';
-import { operationOf } from './own-json.js';
+import { readOperations } from './own-json.js';
 import type { Recording } from './recording.js';
 import { refuseAt } from './unreadable.js';
 
@@ -80,5 +80,5 @@ function recordingOf(text: string, forms: readonly Form[]): Recording {
       { otherLines: 0, findings: [] },
     );
   }
-  return { text, operations: entries.map((entry) => operationOf(text, entry)), ignored: 0, notes: [] };
+  return readOperations(text, entries);
 }

@@ -4,6 +4,7 @@ import type { Rules } from './kinds.js';
 
 export const OF_COMMANDS = {
   'input is dropped': 'untested',
+  'a field is unknown': 'untested',
   'nothing succeeded': 'untested',
   'nothing was read': 'untested',
   'no write has a value': 'untested',

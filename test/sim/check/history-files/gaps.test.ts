@@ -40,6 +40,16 @@ describe('a stale read is found', () => {
   });
 });
 
+const OWN = `{"client":"a","op":"write","input":1,"start":0,"end":5}
+{"client":"b","op":"read","output":1,"start":6,"end":7}`;
+const OWN_TRANSACTIONS = `{"client":"a","start":0,"end":1,"transaction":[["append","x",1]]}
+{"client":"b","start":2,"end":6,"transaction":[["r","x",[1]]]}`;
+
+/** A read that overlaps a write, so that it may return nil. Each argument has the further fields of one event. */
+const overlap = (read: string, write = ':value 1', asked = '', written = ''): string =>
+  `{:type :invoke :f :read :process 1 ${asked}} {:type :invoke :f :write :process 0 ${write}}
+  {:type :ok :f :read :process 1 ${read}} {:type :ok :f :write :process 0 ${written}}`;
+
 const TRANSACTIONS = '{:type :ok :value [[:append 1 1]]}\n{:type :ok :value [[:r 1 [1]]]}';
 
 it.each<[string, string, Partial<JudgeOptions>?]>([
@@ -48,15 +58,37 @@ it.each<[string, string, Partial<JudgeOptions>?]>([
   ['input is dropped', `${GOOD}1 :invoke :read nil 1 :ok :read 7`],
   ['input is dropped', `${GOOD}:nemesis :invoke :read nil\n:nemesis :ok :read 7`],
   ['input is dropped', `${GOOD}1 :info :write 7`],
+  ['input is dropped', `${GOOD}1 :invoke :read nil\n1 :okay :read 7`],
+  ['input is dropped', `${GOOD}1 :invoke :read nil\n1 ok :read 7`],
+  ['input is dropped', `${GOOD}10:11:12 1 :call :read nil\n10:11:13 1 :return :read 7`],
+  ['input is dropped', `${GOOD}ada :invoke :read nil\nada :ok read 7`],
+  ['input is dropped', `${GOOD}ada :invoke :read nil\nada :read 7`],
+  ['input is dropped', `${OWN}{"client":"b","op":"read","output":7,"start":8}`],
+  ['a field is unknown', OWN.replace('"end":5', '"finish":5')],
+  ['a field is unknown', OWN.replace('"end":5', '"end":5,"outcom":"fail"')],
+  [
+    'a field is unknown',
+    OWN_TRANSACTIONS.replace('"end":1', '"end":1,"status":"aborted"'),
+    { model: 'list-append' },
+  ],
+  [
+    'a field is unknown',
+    OWN_TRANSACTIONS.replace('"end":6', '"end":6,"output":[["r","x",[7]]]'),
+    { model: 'list-append' },
+  ],
+  ['a field is unknown', overlap(':result 99')],
+  ['a field is unknown', overlap(':value nil :vaule 99')],
+  ['a field is unknown', overlap(':value 1', ':value 1 :kye "x"', ':kye "y"')],
+  ['a field is unknown', overlap(':value 1 :indx 0')],
   ['nothing succeeded', '0 :invoke :write 1\n0 :fail :write 1\n1 :invoke :read nil'],
-  ['nothing succeeded', '{"client":"a","op":"read","output":7,"start":0,"stop":1}'],
+  ['nothing succeeded', '{"client":"a","op":"read","start":0}'],
   [
     'nothing succeeded',
     TRANSACTIONS.replaceAll(':ok', ':fail'),
     { model: 'list-append', level: 'serializable' },
   ],
   ['nothing was read', '0 :invoke :write 1\n0 :ok :write 1\n1 :invoke :read nil'],
-  ['no write has a value', inJson.join('\n').replaceAll('"value"', '"val"')],
+  ['no write has a value', inJson.join('\n').replaceAll(/"value":"\d"/g, '"value":null')],
   ['the order of time is not known', TRANSACTIONS, { model: 'list-append' }],
   [
     'the search gave up',
@@ -85,9 +117,24 @@ it.each<[string, string, Partial<JudgeOptions>?]>([
     'an error that quotes an operation',
     `${GOOD}1 :invoke :read nil\n1 :fail :read nil timeout in 1 :invoke :read`,
   ],
+  ['a printed operation', `${GOOD}WARN slow: {:process 0 :f :read}\nINFO worker 0 will read`],
+  ["Jepsen's usual fields", overlap(':time 5 :node "n1" :index 2 :error nil')],
+  ['an own field beside a value', overlap(':value nil :leader "n1"', ':value 1 :version 2')],
+  ['an own field where no value is needed', overlap(':value 1', ':value 1', ':final? true', ':version 2')],
+  ['a field of the nemesis', `${overlap(':value 1')} {:type :invoke :f :kill :process :nemesis :keys [1]}`],
+  [
+    'an output that is called unknown',
+    `${OWN}{"client":"b","op":"read","output":7,"start":8,"outcome":"unknown"}`,
+  ],
   ['a level that needs no times', TRANSACTIONS, { model: 'list-append', level: 'serializable' }],
 ])('%s leaves no gap', (_, text, options) => {
   expect(judge(text, options)).toMatchObject({ verdict: 'valid', untested: [] });
+});
+
+it('the note on an unknown field has its line, and the name that is read', () => {
+  expect(judge(overlap(':vaule 99')).explanation).toContain(
+    'Line 2 has the field :vaule, which is not read. Rename it to :value,',
+  );
 });
 
 it('a gap does not hide what is broken', () => {

@@ -77,6 +77,38 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/check/history-files/dropped.ts', 'first === undefined', 'first === undefined || first >= 0'),
     ),
     bug(
+      'unknown-member-passes',
+      'an operation passes although one of its fields was not read',
+      edit(
+        'sim/check/history-files/own-json.ts',
+        'entries.flatMap(unknownInOperation)',
+        'entries.slice(0, 0).flatMap(unknownInOperation)',
+      ),
+    ),
+    bug(
+      'renamed-value-passes',
+      'a read passes although its result has another name',
+      edit(
+        'sim/check/history-files/unknown-fields.ts',
+        "(lacks('value') || resembles('value'))",
+        "resembles('value')",
+      ),
+    ),
+    bug(
+      'untimed-answer-passes',
+      'an output is dropped because it has no time',
+      edit('sim/check/history-files/own-json.ts', "has('output') &&", "has('') &&"),
+    ),
+    bug(
+      'misspelt-event-passes',
+      'a line of a log is ignored because its type is misspelt',
+      edit(
+        'sim/check/history-files/log-lines.ts',
+        'if (isMisspelt(line))',
+        'if (isMisspelt(line.slice(0, 0)))',
+      ),
+    ),
+    bug(
       'empty-history-passes',
       'a history passes although it tests nothing',
       edit(
