@@ -134,7 +134,8 @@ export class KnownValues implements Filter {
         [hashed, value],
       ]),
     );
-    return revealed(revealedPieces(revealedBytes(text, values), values), values);
+    const revealPieces = (marked: string): string => revealedPieces(marked, values);
+    return revealed(revealPieces(revealedBytes(text, values)), values, revealPieces);
   };
 
   #entries(): readonly { name: string; hashed: string; value: string; privacy: Privacy }[] {
@@ -162,14 +163,15 @@ export class KnownValues implements Filter {
         .get(text) === true;
     const isCommon = (value: string): boolean =>
       !marked.has(value) && (ORDINARY.test(value) || isPublic(value));
-    const hideWhole = hider(values, isCommon);
+    const ofValues = sourcesOfValues(values, isCommon);
+    const hideWhole = hider(values, isCommon, new Set(), pieceHider(ofValues, values, isPublic));
     for (const [token, source] of this.#cutTokens) {
       if (source !== undefined) continue;
       const withMark = hideWhole(token);
       this.#cutTokens.set(token, /:sha\d+-\w+>/.test(withMark) ? sourceOfSignature(token, withMark) : null);
     }
     const signatures = [...this.#cutTokens.values()].flatMap((source) => source ?? []);
-    const hidePieces = pieceHider([...sourcesOfValues(values, isCommon), ...signatures], isPublic);
+    const hidePieces = pieceHider([...ofValues, ...signatures], values, isPublic);
     const hideBytes = byteHider(new Map([...values].filter(([, value]) => !isCommon(value))));
     return (text) => hidePieces(hideWhole(hideBytes(text)));
   }

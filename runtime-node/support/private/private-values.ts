@@ -65,11 +65,16 @@ function signed(data: string, key: string, kind: string): string {
   return encoding === 'url' ? encodeURIComponent(text) : text;
 }
 
-/** Returns a function that puts marks into a text. It adds the names of their values to `found`. Of a common value it hides only the signatures. */
+/**
+ * Returns a function that puts marks into a text. It adds the names of their values to `found`. Of a common value it hides only the signatures.
+ *
+ * @param hideRest hides more in decoded text that has got a mark, because no later search can see it.
+ */
 export function hider(
   given: PrivateValues,
   isCommon: (value: string) => boolean,
   found: Set<string> = new Set(),
+  hideRest: (decoded: string) => string = String,
 ): (text: string) => string {
   if (given.size === 0) return String;
   // A part that is a plain word, such as the scheme of a URL, tells nothing.
@@ -108,7 +113,7 @@ export function hider(
         const hidden = bytes.toString(encoding) === word ? hideValues(plain) : plain;
         return hidden === plain
           ? word
-          : `<private-${encoding}:${Buffer.from(hidden, 'latin1').toString('base64url')}>`;
+          : `<private-${encoding}:${Buffer.from(hideRest(hidden), 'latin1').toString('base64url')}>`;
       });
   const steps = [hideValues, hideEncoded('base64'), hideEncoded('base64url')];
   // A value that is itself a token keeps its signature, so that it is found as a whole.
@@ -141,8 +146,12 @@ function patternOf(text: string): string {
 
 export const hasMarks = (text: string): boolean => ANY_MARK.test(text);
 
-/** Replaces the marks of these values. Others stay. */
-export function revealed(text: string, given: PrivateValues): string {
+/** Replaces the marks of these values. Others stay. @param revealRest undoes the `hideRest` of `hider`. */
+export function revealed(
+  text: string,
+  given: PrivateValues,
+  revealRest: (decoded: string) => string = String,
+): string {
   if (!hasMarks(text)) return text;
   const values = withParts(given);
   const revealValues = (marked: string): string =>
@@ -152,9 +161,10 @@ export function revealed(text: string, given: PrivateValues): string {
     });
   return revealValues(text)
     .replace(ENCODED_MARK, (_, encoding: BufferEncoding, data: string) =>
-      Buffer.from(revealValues(Buffer.from(data, 'base64url').toString('latin1')), 'latin1').toString(
-        encoding,
-      ),
+      Buffer.from(
+        revealValues(revealRest(Buffer.from(data, 'base64url').toString('latin1'))),
+        'latin1',
+      ).toString(encoding),
     )
     .replace(SIGNATURE_MARK, (mark, start: string, data: string, name: string, kind: string) => {
       const key = values.get(name);

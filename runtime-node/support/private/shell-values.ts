@@ -59,7 +59,7 @@ export class ShellValues {
     if (this.#sought.size === 0) return [];
     const { signs, pattern } = (this.#search ??= this.#newSearch());
     const names = new Set<string>();
-    for (const sign of new Set(text.match(pattern))) {
+    for (const sign of new Set(withoutEscapes(text).match(pattern))) {
       const variables = signs.get(sign) ?? [];
       const whole = variables.filter(([, value]) => text.includes(value));
       for (const [name, value] of whole.length > 0 ? whole : variables)
@@ -94,13 +94,17 @@ export class ShellValues {
         ...(BY_CHANCE.test(password) || this.isOrdinary(password) ? [] : [password]),
       ];
       const forms = starts.flatMap((start) => [...PIECE_FORMS.values()].map((encode) => encode(start)));
-      // A trace may have JSON within a string of JSON.
-      for (const sign of new Set(forms.flatMap((form) => [form, JSON.stringify(form).slice(1, -1)])))
+      for (const sign of new Set(forms.map(withoutEscapes)))
         signs.set(sign, [...(signs.get(sign) ?? []), variable]);
     }
     const longestFirst = [...signs.keys()].sort((a, b) => b.length - a.length);
     return { signs, pattern: new RegExp(longestFirst.map(escaped).join('|'), 'g') };
   }
+}
+
+/** Each level of JSON within JSON adds backslashes. */
+function withoutEscapes(text: string): string {
+  return text.replaceAll('\\', '');
 }
 
 function startOf(value: string): string {

@@ -43,6 +43,52 @@ it.each([
     }
 });
 
+const WITH_SIGNS = 'hs/N4v+Qe92"Bc7Uj$Wm61xPa=';
+const inJson = (text: string, depth: number): string =>
+  depth === 0 ? text : inJson(JSON.stringify(text).slice(1, -1), depth - 1);
+
+it.each([WITH_SIGNS, 'k3$Tz"8u\\Lq!5"Vr#2m', 'Xw4$k9TbQ2mZ7a!Hy6\nRd3&p'])(
+  'the value %j is hidden wherever it is cut, at any depth of JSON',
+  (secret) => {
+    const known = knowing({ SECRET: secret });
+    const forms = [0, 1, 2, 3, 5].map((depth) => inJson(secret, depth));
+
+    for (const form of [...forms, inspect(inJson(secret, 1)).slice(1, -1)])
+      for (let cut = 0; cut <= form.length; cut += 1)
+        for (const text of [`x: ${form.slice(0, cut)}…`, `…${form.slice(cut)} y`]) {
+          const hidden = known.hide(text);
+
+          const rest = hidden.replace(/<private[^>]*>|\\|^x: | y$|…/g, '');
+          expect(rest, hidden).toMatch(/^(?:.{0,3}|\W*[A-Za-z]?\W*)$/s);
+          expect(known.reveal(hidden)).toBe(text);
+        }
+  },
+);
+
+it('a cut value is hidden around another value that it contains', () => {
+  const known = knowing({ INNER: 'p4$Zr!8k', OUTER: 'u7!p4$Zr!8k#Qm2$Lx9!w' });
+
+  expect(known.hide('u7!p4$Zr!8k#Qm2$L…')).toMatch(/^(<private[^>]*>)+…$/);
+});
+
+it('a cut value is hidden within the mark of encoded text', () => {
+  const known = knowing({ SECRET: WITH_SIGNS });
+  const text = `Basic ${btoa(`ann:${WITH_SIGNS}`).slice(0, 32)}…`;
+
+  const hidden = known.hide(text);
+
+  const [, encoded = ''] = /<private-base64:([\w-]+)>/.exec(hidden) ?? [];
+  expect(Buffer.from(encoded, 'base64url').toString()).toMatch(/^ann:(<private[^>]*>)+$/);
+  expect(known.reveal(hidden)).toBe(text);
+});
+
+it('a value of the shell turns up at any depth of JSON', () => {
+  const known = new KnownValues();
+  known.noteShell({ SECRET: WITH_SIGNS });
+
+  expect(known.notice(inJson(WITH_SIGNS, 4))).toBe(true);
+});
+
 it('a signature is hidden when the network cuts its token', () => {
   const data = `eyJhbGciOiJIUzI1NiJ9.${Buffer.from('{"sub":"ann"}').toString('base64url')}`;
   const signature = createHmac('sha256', KEY).update(data).digest('base64url');
@@ -64,9 +110,10 @@ it('filling in the marks gives the text again', () => {
     value,
     JSON.stringify(value),
     encodeURIComponent(value),
+    inJson(value, 3),
     Buffer.from(`a${value}`).toString('base64'),
   ];
-  const piece = fc.tuple(fc.nat(3), fc.nat(12), fc.nat(60), fc.constantFrom('', ' ', '"', '…', 'x', '\n'));
+  const piece = fc.tuple(fc.nat(4), fc.nat(12), fc.nat(60), fc.constantFrom('', ' ', '"', '…', 'x', '\n'));
 
   fc.assert(
     fc.property(fc.string({ minLength: 4, maxLength: 40, size: 'max' }), fc.array(piece), (value, pieces) => {

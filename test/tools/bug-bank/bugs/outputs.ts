@@ -34,6 +34,34 @@ export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/support/known-values.test.ts': [
     bug(
+      'escaped-piece-shown',
+      'a cut value is shown in JSON within JSON',
+      edit(
+        'runtime-node/support/private/private-pieces.ts',
+        "while (text[place] === '\\\\')",
+        "while (text[place] === '')",
+      ),
+    ),
+    bug(
+      'rest-beside-part-shown',
+      'a cut value is shown beside the mark of one of its parts',
+      edit(
+        'runtime-node/support/private/private-pieces.ts',
+        'surroundings.get(mark) ?? []',
+        "surroundings.get('') ?? []",
+      ),
+    ),
+    bug(
+      'encoded-rest-shown',
+      'the mark of encoded text holds a piece of a value',
+      edit('runtime-node/support/private/private-values.ts', 'hideRest(hidden)', 'hidden'),
+    ),
+    bug(
+      'escaped-shell-value-missed',
+      'a value of the shell is not noticed in JSON within JSON',
+      edit('runtime-node/support/private/shell-values.ts', 'withoutEscapes(text).match', 'text.match'),
+    ),
+    bug(
       'cut-value-shown',
       'a private value is shown where it was cut',
       edit(
