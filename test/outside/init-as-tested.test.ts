@@ -367,8 +367,12 @@ it('a service that does not start is unknown, and the trial goes on from an edit
   writeFileSync(system, readFileSync(system, 'utf8').replace('expose:', "argv: ['go'], expose:"));
 
   expect(await wavetank(cwd, 'init', '--retry')).toMatch(
-    /^Not ready: 1 of 1 .*No request changes data.*url: 'http:\/\/server:4711'/s,
+    /^Not ready: no request changes data .* 1 of 1 .*`compare: false`.*url: 'http:\/\/server:4711'/s,
   );
+
+  writeFileSync(system, readFileSync(system, 'utf8').replace('httpClients({', '$& compare: false,'));
+
+  expect(await wavetank(cwd, 'init', '--retry')).toMatch(/In a run without faults, .*Search for bugs/s);
 }, 600_000);
 
 it('a failed start shows its silenced log and asks for an entry file, and --retry does the rest', async () => {

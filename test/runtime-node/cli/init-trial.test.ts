@@ -377,6 +377,19 @@ it('a failure without evidence gets no advice', async () => {
   expect([done.advice, headlineOf(done, 'f')]).toEqual([[], 'Not ready: it ends.']);
 });
 
+it('if all requests succeed but too little can be compared, the first line says so', async () => {
+  const { replay } = replayed(3);
+  const headlineWith = async (routes: object): Promise<string | undefined> => {
+    const changed = { ...replay, hasWriter: true, routes: { ...replay.routes, ...routes } };
+    return headlineOf(await recordedTrial({}, () => ({ ...USES_DB, replay: changed })), 'f');
+  };
+
+  expect(await headlineWith({ replayed: 0 })).toMatch(
+    /^Not ready: no request changes data that can be compared, although 3 of .*In f: .*`compare: false`/,
+  );
+  expect(await headlineWith({ replayed: 1, isTooFew: true })).toMatch(/^Not ready: too few routes write/);
+});
+
 it('no superuser stands in where the database has policies, and the first line has the cause', async () => {
   const sqlErrors = [{ code: '28000', message: 'role "other" does not exist' }];
 

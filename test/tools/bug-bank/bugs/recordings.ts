@@ -183,6 +183,15 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/cli/init-trial.test.ts': [
     bug(
+      'failed-trial-names-no-cause',
+      'a trial without data to compare reports only that its requests succeed',
+      edit(
+        'runtime-node/cli/sim/init/trial/advice.ts',
+        '    seesNoData(replay)',
+        '    seesNoData(undefined)',
+      ),
+    ),
+    bug(
       'moved-build-missed',
       'a build of Next.js in another folder is missed',
       edit('runtime-node/cli/sim/init/next-build.ts', '[place, ...below(place)]', '[place]'),

@@ -78,11 +78,16 @@ export function outcomeOf({ guess, evidence }: Round): readonly string[] {
   ].map((line) => oneLine(line, MAX_LINE_CHARS));
 }
 
-function replayLines({ sent, succeeded, routes, failing, problem }: Replay): readonly string[] {
+function replayLines(replay: Replay): readonly string[] {
+  const { sent, succeeded, routes, failing, problem } = replay;
   if (problem !== undefined)
     return [`the recorded requests could not be sent: ${oneLine(problem, MAX_LINE_CHARS)}`];
+  const counts = `${succeeded} of ${sent} recorded requests succeed`;
+  const cause = routes.isTooFew && succeeded > 0 ? 'too few routes write as in the recording, although ' : '';
   return [
-    `${succeeded} of ${sent} recorded requests succeed. It ${describeReplay(routes)}.`,
+    seesNoData(replay)
+      ? `no request changes data that can be compared, although ${counts}.`
+      : `${cause}${counts}. It ${describeReplay(routes)}.`,
     ...failingLines(failing).map((text) => `never: ${text}`),
   ];
 }
@@ -100,7 +105,7 @@ export function adviceOf(round: Round): readonly string[] {
   );
   return [
     ...(seesNoData(evidence.replay)
-      ? [`No request changes data that can be compared. ${WITHOUT_COMPARISON}.`]
+      ? [`If the data is in files or SQLite, add \`compare: false\` to httpClients(). ${WITHOUT_COMPARISON}.`]
       : []),
     ...(missesRequests(evidence) ? causesOfMisses(round) : []),
     ...strays,

@@ -114,6 +114,7 @@ async function systemOf(
     url: urlOf(guess),
     ...(guess.recorded && { recorded: resolve(folder, REQUESTS_FILE) }),
     ...(edited?.clients.login && { login: edited.clients.login }),
+    ...(edited?.clients.compare === false && { compare: false }),
     ...(guess.prefix !== undefined && { prefix: guess.prefix }),
     // The trial reports such a status itself, and tries other paths.
     serverErrors: 'allow',
