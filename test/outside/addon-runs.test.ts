@@ -62,7 +62,10 @@ describe('asynchronous work', () => {
     const a = await addonProgram({ code: WORK, main: `setInterval(() => run((n) => say(n)), 500);` });
 
     await expect(
-      check(defineProcesses({ name: 'work', processes: { a } }), { seeds: 4 }),
+      check(
+        defineProcesses({ name: 'work', processes: { a }, watch: () => ({ logLine: () => undefined }) }),
+        { seeds: 4 },
+      ),
     ).resolves.toBeUndefined();
   });
 });

@@ -201,7 +201,7 @@ it('the default properties count as checked only where a system has no others', 
     return inOwnTask(() => runSystem(system, chooseProfile(system, 'calm').storm(1)));
   };
 
-  const { checked, warnings } = await runWith({ team: 'payments' });
+  const { checked, warnings } = await runWith({});
 
   expect(checked).toEqual({ 'no BEGIN inside a transaction': true, 'no transaction stays open': true });
   expect(warnings).toContainEqual(expect.stringContaining('no property of its own'));
