@@ -19,7 +19,7 @@ import { encodeAnswer, encodeBatch, whyNotRun, type Service } from './replica.js
 import { keepOutcomes, type Decided, type Handled, type Heading, type Served } from './results.js';
 import { lastRequestOf } from './sessions.js';
 import { valueIn } from './table.js';
-import { KEY_PREFIX } from './used-keys.js';
+import { idOfKey, isKey, SHARED_KEY_PREFIX } from './used-keys.js';
 
 /** What stays the same within an entry. */
 export interface Decider extends Pick<
@@ -31,7 +31,7 @@ export interface Decider extends Pick<
   readonly node: number;
   readonly index: number;
   readonly heading: Heading;
-  readonly hasHeaderKeys?: boolean;
+  readonly hasUserKeys?: boolean;
   /** If present, the command gets this instead of being run. */
   readonly refusal?: Refused;
   readonly enter?: Enter;
@@ -70,7 +70,7 @@ const KEYS_FULL = encodeAnswer(
 
 /** Runs the next command of the first request in the queue, or answers that request. */
 export function decideRequest(decider: Decider, before: Draft, queued: Queued): Draft {
-  const request = withKeyOfHeader(decider, before.replica, queued);
+  const request = withRowOfKey(decider, before.replica, queued);
   const begun = before.open ?? beginRequest(decider, before.replica, request);
   if (typeof begun === 'string') return answered(before, request, begun);
   const place = begun.place + begun.commands.length;
@@ -80,10 +80,8 @@ export function decideRequest(decider: Decider, before: Draft, queued: Queued): 
     begun,
     request.commands[place] as string,
   );
-  // A reply that depends on its caller is not for another user with the same key.
-  const known = decided.readsCaller === true ? ofUser(request) : begun.known;
   // A spread of a spread is slow, and this runs for each command.
-  const { type, now, clientVersion, caller, session } = begun;
+  const { type, now, clientVersion, caller, session, known } = begun;
   const commands = [...begun.commands, decided];
   const open = { type, now, clientVersion, caller, session, place: begun.place, known, commands };
   const { queue, queuedBytes, decisions, answers } = before;
@@ -94,28 +92,33 @@ export function decideRequest(decider: Decider, before: Draft, queued: Queued): 
   return answered(closed, request, answerOf(decider, request, last?.outcomes ?? decided.outcome));
 }
 
-/** A retry must find its first attempt, whichever release has stored that. */
-function withKeyOfHeader(
-  { hasHeaderKeys = false }: Decider,
+/**
+ * Chooses the row of an idempotency key. A retry must find its first attempt, whichever release has stored that, and also under a leader
+ * that does not know yet that the upgrade is finalized. Release 0.7.0 finds only shared rows, which may have the user in their digest.
+ */
+function withRowOfKey(
+  { hasUserKeys = false }: Decider,
   { sessions, service }: Served,
   request: Queued,
 ): Queued {
-  const { known, header } = request;
-  if (known === undefined || header === undefined) return request;
+  const { known, header, user } = request;
+  if (known?.id.startsWith(SHARED_KEY_PREFIX) !== true) return request;
   const isUsed = (id: string): boolean =>
     lastRequestOf(sessions, id) !== undefined || valueIn(service.keys.table, id) !== undefined;
-  const id = KEY_PREFIX + header;
-  return !isUsed(known.id) && (hasHeaderKeys || isUsed(id))
-    ? { ...request, known: { ...known, id } }
-    : request;
+  const sent = known.id.slice(SHARED_KEY_PREFIX.length);
+  const keys = header === undefined ? [sent] : [sent, header];
+  const own = keys.map((key) => idOfKey(user, key));
+  const shared = keys.map((key) => SHARED_KEY_PREFIX + key);
+  const id = [...own, ...shared].find(isUsed) ?? (hasUserKeys ? idOfKey(user, header ?? sent) : known.id);
+  const isWithoutUser = lastRequestOf(sessions, id)?.number === known.number;
+  return { ...request, known: { id, number: isWithoutUser ? known.number : mixText(known.number, user) } };
 }
 
 /** The encoded answer, if nothing is left to run. */
 function beginRequest(decider: Decider, replica: Served, request: Queued): Handled | string {
   const { known, session, caller, commands, version: clientVersion = replica.version } = request;
   const last = known && lastRequestOf(replica.sessions, known.id);
-  const isRetry =
-    last !== undefined && (last.number === known?.number || last.number === ofUser(request)?.number);
+  const isRetry = last !== undefined && last.number === known?.number;
   const refusal = isRetry
     ? undefined
     : (whyNotRun(replica, decider.index, request, last) ??
@@ -128,18 +131,12 @@ function beginRequest(decider: Decider, replica: Served, request: Queued): Handl
   return { type: 'Handled', now: replica.now, clientVersion, caller, session, place, known, commands: [] };
 }
 
-function ofUser({ known, user }: Queued): Queued['known'] {
-  return known?.id.startsWith(KEY_PREFIX) === true
-    ? { ...known, number: mixText(known.number, user) }
-    : known;
-}
-
 function whyNotKey(
   { heading }: Decider,
   { service: { keys } }: Served,
   { known }: Queued,
 ): string | undefined {
-  if (known?.id.startsWith(KEY_PREFIX) !== true) return undefined;
+  if (known === undefined || !isKey(known.id)) return undefined;
   if (valueIn(keys.table, known.id) !== undefined) return REPLY_DROPPED;
   return keys.table.bytes > heading.maxKeyBytes ? KEYS_FULL : undefined;
 }

@@ -249,7 +249,7 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
     fullDisk: fullDisk === 0 ? node : fullDisk,
     isHeapLimit: maxBytes < work.code.maxBytes,
     hasOldAgenda: !hasFeature(work, 'mendedAgendas'),
-    hasHeaderKeys: hasFeature(work, 'headerKeys'),
+    hasUserKeys: hasFeature(work, 'userKeys'),
     isForDebugger,
   };
 }

@@ -21,7 +21,7 @@ import { changeRoster, nodeOf, type RosterChange, type RosterMember } from './ro
 import { lastRequestOf, remember, type LastRequest, type Sessions } from './sessions.js';
 import type { Shape } from '../machine/shape.js';
 import { EMPTY_TABLE, type Table } from './table.js';
-import { KEY_PREFIX, type UsedKeys } from './used-keys.js';
+import { SHARED_KEY_PREFIX, type UsedKeys } from './used-keys.js';
 
 export interface Replica {
   readonly contents: Contents;
@@ -232,6 +232,11 @@ export function encodeBatch(outcomes: string, index: number, leader: number): st
   return `{"type":"Batch","outcomes":[${outcomes}],"index":${index},"leader":${leader}}`;
 }
 
+/** A row has only the digest of its command, so it cannot tell a retry in another form from another command. */
+const KEY_HAS_RUN =
+  'a command with this idempotency key has already run, and this one differs from it. If this is a retry, such as from a newer client, ' +
+  'do not send it with a new key: read the state to see the effect. Only another action needs another key';
+
 /** The encoded answer for a request that must not run. @param last another request of its session or its key. */
 export function whyNotRun(
   replica: Replica,
@@ -242,10 +247,7 @@ export function whyNotRun(
   }: { readonly session?: Session | undefined; readonly version?: number | undefined },
   last: LastRequest | undefined,
 ): string | undefined {
-  if (last !== undefined && session === undefined)
-    return encodeAnswer(
-      refused('invalidInput', 'this idempotency key was used for another command: give each command its own'),
-    );
+  if (last !== undefined && session === undefined) return encodeAnswer(refused('invalidInput', KEY_HAS_RUN));
   if (
     session !== undefined &&
     (last === undefined ? session.since < replica.sessions.forgotten : session.number < last.number)
@@ -256,12 +258,12 @@ export function whyNotRun(
 
 export const BATCH_PREFIX = 's';
 
-/** An idempotency key is a session whose number is the digest of its command. The prefixes keep the three kinds of id apart. */
+/** An idempotency key is a session whose number is the digest of its command. The prefixes keep the kinds of id apart. */
 export function identityOf(request: Commands): Omit<Session, 'since'> | undefined {
   if ('commands' in request) return { id: BATCH_PREFIX + request.session.id, number: request.session.number };
   const { idempotencyKey, command, session } = request;
   if (idempotencyKey !== undefined)
-    return { id: KEY_PREFIX + idempotencyKey, number: mixText(0, writeValue(command)) };
+    return { id: SHARED_KEY_PREFIX + idempotencyKey, number: mixText(0, writeValue(command)) };
   return session && { id: `f${session.id}`, number: session.number };
 }
 

@@ -79,8 +79,8 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   } catch (error) {
     return reply(refused(codeOfUnsendable(error), (error as Error).message));
   }
-  // The caller does not count for the limit.
-  if (caller !== undefined && usesResults(work))
+  // The caller does not count for the limit. A key needs its user also if only the leader knows that the upgrade is finalized.
+  if (caller !== undefined && (usesResults(work) || 'idempotencyKey' in request))
     text = `${text.slice(0, -1)},"caller":${writeValue(caller)}}`;
   const asker = { member: self, run: state.run, token };
   if (isStale) return void work.staleReads.push({ asker, request: text });

@@ -17,7 +17,7 @@ import { applyProposal, type Applier, type Replica, type Result, type Service } 
 import { lastRequestOf, remember } from './sessions.js';
 import type { Shape } from '../machine/shape.js';
 import { EMPTY_TABLE, rowsOf, withRow, type Table } from './table.js';
-import { KEY_PREFIX, withoutEnded, type KeyLimits } from './used-keys.js';
+import { isKey, withoutEnded, type KeyLimits } from './used-keys.js';
 
 /** A replica after an entry with results. */
 export type Served = Replica & { readonly service: Service };
@@ -232,7 +232,7 @@ export function keepOutcomes(
     { number: known.number, index, outcomes },
     maxSessionBytes,
     (id) => {
-      if (id.startsWith(KEY_PREFIX)) table = withRow(table, id, String(clockMs));
+      if (isKey(id)) table = withRow(table, id, String(clockMs));
     },
   );
   return { ...replica, sessions, service: { ...service, keys: { ...service.keys, table } } };

@@ -166,8 +166,8 @@ export const CLUSTER_VERSIONS = {
       'fullDisks',
       // The record of an entity has the digest of the shape of `initial`.
       'entityShapes',
-      // A replicated service takes the header `Idempotency-Key` itself as the key, and not its digest with the command.
-      'headerKeys',
+      // A replicated service keeps idempotency keys by user. The header `Idempotency-Key` is itself the key, and not its digest with the command.
+      'userKeys',
     ],
   },
 } as const;

@@ -222,11 +222,6 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/used-keys.ts', 'keyMs === undefined && ', ''),
     ),
     bug(
-      'replicated-key-of-other-user',
-      "a user gets the reply for another's key",
-      edit('core/replicated/deciding.ts', 'decided.readsCaller === true', 'false'),
-    ),
-    bug(
       'replicated-shape-unchecked',
       'another shape starts without a version',
       edit('core/machine/shape.ts', 'changes.length === 0', 'true'),
@@ -367,7 +362,49 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-header-is-another-key',
       'the header Idempotency-Key counts as another key if the command differs',
-      edit('core/replicated/deciding.ts', '(hasHeaderKeys || isUsed(id))', 'isUsed(id)'),
+      edit('core/replicated/deciding.ts', 'header ?? sent', 'sent'),
+    ),
+  ],
+  'test/core/replicated/keys.test.ts': [
+    bug(
+      'replicated-keys-shared',
+      'all users share their idempotency keys',
+      edit('core/replicated/used-keys.ts', '${user.length} ${user}', ''),
+    ),
+    bug(
+      'replicated-key-of-other-user',
+      "a user gets the reply for another's key while an upgrade is pending",
+      edit('core/replicated/deciding.ts', 'mixText(known.number, user)', 'known.number'),
+    ),
+    bug(
+      'replicated-user-key-too-early',
+      'a key is stored where a leader of release 0.7.0 does not find it',
+      edit('core/replicated/deciding.ts', 'hasUserKeys ? ', 'true ? '),
+    ),
+    bug(
+      'replicated-shared-key-runs-again',
+      'a key from before the upgrade runs again',
+      edit('core/replicated/deciding.ts', '[...own, ...shared]', 'own'),
+    ),
+    bug(
+      'replicated-user-key-unseen',
+      'a leader that has not heard of the end of the upgrade runs a key again',
+      edit('core/replicated/deciding.ts', '[...own, ...shared]', 'shared'),
+    ),
+    bug(
+      'replicated-key-without-user-refused',
+      'the retry of a key that was stored without its user is refused',
+      edit('core/replicated/deciding.ts', 'isWithoutUser ? known.number : ', ''),
+    ),
+    bug(
+      'replicated-key-loses-user',
+      'a follower forwards a key without its user',
+      edit('core/replicated/requests.ts', " || 'idempotencyKey' in request", ''),
+    ),
+    bug(
+      'replicated-user-key-forgotten',
+      "a user's key goes with its reply",
+      edit('core/replicated/used-keys.ts', 'id.startsWith(USER_KEY_PREFIX) || ', ''),
     ),
   ],
   'test/runtime-node/machines/replicated-warnings.test.ts': [
