@@ -172,7 +172,9 @@ export function isRepetition(
 
 export const OTHER_MESSAGE: Answer = {
   outcome: refusal(KeyValueCode.invalidInput),
-  reason: 'this idempotency key was used for another message: use a new key for each message',
+  reason:
+    'this idempotency key was used for another message, which has already run or is about to. If this is a retry, such as from a newer ' +
+    'client, do not send it with a new key: read the state to see the effect. Only another action needs another key',
 };
 
 export type Found = KeyValueOutcome & { readonly index: LogIndex };

@@ -69,7 +69,7 @@ describe('the HTTP route', () => {
     expect(answers).toEqual(Array(3).fill([200, { reply: 1, revision: 0 }]));
     expect(await send('list/a/1', '1', key)).toMatchObject([
       400,
-      { message: expect.stringContaining('another message') },
+      { message: expect.stringMatching(/another message.*do not send it with a new key/) },
     ]);
     expect(await send('list/a/1')).toMatchObject([200, { state: [{ $bigint: '7' }] }]);
   });
