@@ -46,6 +46,8 @@ export const UNKNOWN_OWNER: Uint8Array = new Uint8Array(0);
 
 /** The owner that an operator gives to release a lease of `UNKNOWN_OWNER`. */
 const OPERATOR = utf8Bytes('after-restore');
+const RESTORED =
+  'a holder from before the restore may still have it: wait until its lease ends, or free it with `wavetank unlock NAME --owner after-restore`';
 
 export function writeLock(
   contents: Contents,
@@ -78,6 +80,7 @@ function acquire(
   }
   const current = mapGet(contents.locks, resource);
   if (isHeld(current)) {
+    if (isRestored(current)) return { contents, outcome: nothing(LockCode.busy), reason: RESTORED };
     if (!valuesEqual(current.owner, owner)) return { contents, outcome: nothing(LockCode.busy) };
     // A holder without a claim can release the lock at any time, so no claim can share it.
     if (claim === undefined || !hasClaims(current))

@@ -42,13 +42,19 @@ export function removeLease(grants: Grants, grant: Grant, lease: Lease): void {
   if (grant.leases.size === 0 && grants.get(key) === grant) grants.delete(key);
 }
 
-/** Asks for the lock. Gives undefined if another holder has it. */
+/** Another holder has the lock, or may have it. */
+export interface Busy {
+  readonly isBusy: true;
+  readonly reason: string | undefined;
+}
+
+/** Asks for the lock. */
 export async function askForGrant(
   send: Send,
   target: LockTarget,
   expiresMs: number,
   isNamed: boolean,
-): Promise<Grant | undefined> {
+): Promise<Grant | Busy> {
   const claim = randomNumber();
   const suspendedBefore = suspendedMs();
   const { answer, startedAt } = await send({ type: 'AcquireLock', ...target, expiresMs, claim });
@@ -56,7 +62,7 @@ export async function askForGrant(
   // then have held the lock, and got no new lease.
   const { code, fencingToken, grantedMs = isNamed ? -Infinity : expiresMs, isClaimed } = answer;
   // Without a new lease, the lock belongs to another holder with the same name, who can release it at any time.
-  if (code === LockCode.busy || grantedMs === 0) return undefined;
+  if (code === LockCode.busy || grantedMs === 0) return { isBusy: true, reason: answer.reason };
   const endsAt = startedAt + suspendedBefore + grantedMs;
   return { target, fencingToken, claim: isClaimed && claim, isNamed, leases: new Set(), serial: 0, endsAt };
 }

@@ -134,13 +134,14 @@ export function acquiredLock(context: HandleContext, { grant, owner, endsAt, opt
 }
 
 /** The result of `acquire` when another owner holds the lock. */
-export function refusedLock(resource: string): Lock {
+export function refusedLock(resource: string, reason?: string): Lock {
   const refuse = (what: string): never => {
     throw new Error(`${what} of ${resource}: the lock was not acquired; look at isAcquired first`);
   };
   return {
     resource,
     isAcquired: false,
+    ...(reason !== undefined && { reason }),
     get owner() {
       return refuse('the owner');
     },

@@ -9,6 +9,8 @@ export interface Lock extends AsyncDisposable {
   readonly resource: string;
   /** False only if `locks.acquire` has found the lock busy. */
   readonly isAcquired: boolean;
+  /** Why the lock is busy, if the cluster knows no holder, as after a restore. */
+  readonly reason?: string;
   /** @throws Error if the lock is not acquired. The same holds for `fencingToken`. */
   readonly owner: Owner;
   /** Higher than the token of every earlier holder. A protected resource can refuse writes with a lower token. */

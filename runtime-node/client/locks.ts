@@ -72,22 +72,22 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
           if (options.owner === undefined) giveBack(error, resource, owner, options);
           throw error;
         });
-      if (lock !== undefined) return lock;
+      if (lock.isAcquired) return lock;
       const leftMs = waitUntil - performance.now();
-      if (isLast || leftMs <= 0) return refusedLock(resource);
+      if (isLast || leftMs <= 0) return lock;
       const pauseMs = retryPause(retryMs);
       isLast = pauseMs >= leftMs;
       await sleepUnlessAborted(Math.min(leftMs, pauseMs), signal);
     }
   }
 
-  /** Gets a handle whose lease still runs, from this client's grant or a new one. Gives undefined if the lock is busy. */
+  /** Gets a handle whose lease still runs, from this client's grant or a new one. If the lock is busy, the handle is not acquired. */
   async function obtain(
     send: Send,
     target: LockTarget,
     owner: Owner,
     options: AcquireOptions,
-  ): Promise<Lock | undefined> {
+  ): Promise<Lock> {
     const { expiresMs } = options;
     let grant = grants.get(keyOf(target));
     let tookMs = 0;
@@ -98,8 +98,9 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
       let endsAt: number;
       try {
         if (grant === undefined) {
-          grant = await askForGrant(send, target, askedMs, options.owner !== undefined);
-          if (grant === undefined) return undefined;
+          const given = await askForGrant(send, target, askedMs, options.owner !== undefined);
+          if ('isBusy' in given) return refusedLock(target.resource, given.reason);
+          grant = given;
           ({ endsAt } = grant);
         } else endsAt = await renewGrant(send, grant, askedMs, []);
       } catch (error) {
@@ -132,7 +133,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
   async function acquireOrThrow(resource: string, options: AcquireOptions): Promise<Lock> {
     const lock = await acquire(resource, options);
     if (lock.isAcquired) return lock;
-    const reason = 'somebody else holds it: try again later, or give a longer waitMs';
+    const reason = lock.reason ?? 'somebody else holds it: try again later, or give a longer waitMs';
     throw new WavetankError({ operation: `AcquireLock ${resource}`, code: 'alreadyLocked', reason });
   }
 

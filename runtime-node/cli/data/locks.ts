@@ -66,7 +66,10 @@ Examples:
           signal: AbortSignal.timeout(wait + flags.timeout),
           ...(named === undefined ? {} : { owner: named }),
         });
-        if (!lock.isAcquired) return no(`${JSON.stringify(resource)} is held by somebody else`, 'busy');
+        if (!lock.isAcquired) {
+          const why = lock.reason === undefined ? 'held by somebody else' : `busy: ${lock.reason}`;
+          return no(`${JSON.stringify(resource)} is ${why}`, 'busy');
+        }
         const holder = String(lock.owner);
         io.held?.took({ resource, ephemeral, owner: holder });
         const text = `locked ${JSON.stringify(resource)} for ${ms} ms, owner ${nameText(holder)}, fencing token ${lock.fencingToken}`;

@@ -109,6 +109,7 @@ describe('a command tells its outcome, and by its exit code too', () => {
       /locked "r" for 500 ms, owner [0-9a-f]{32}, fencing token 4/,
     ],
     ['lock r 500', { type: 1 }, 1, /held by somebody else/],
+    ['lock r 500', { type: 1, reason: 'a restore' }, 1, /"r" is busy: a restore/],
     ['lock r 500 --timeout 100', { type: 101 }, 3, /unknown whether it took effect/],
     ['extend-lock r 500 --owner me', { type: 2, fencingToken: 4 }, 0, /at least 500 ms.*token 4/],
     ['extend-lock r 500 --owner me', { type: 102 }, 1, /nobody holds it/],

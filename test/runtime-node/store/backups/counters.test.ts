@@ -144,6 +144,10 @@ describe('after a restore', () => {
       await isFree(locks, 'other'),
       await isFree(locks, 'yearly'),
     ]).toEqual([false, true, false]);
+    await expect(waiting.acquireOrThrow('other', { expiresMs: 1_000 })).rejects.toThrow(
+      /restore.* for \d+ ms/,
+    );
+    expect((await locks.acquire('yearly', { expiresMs: 1_000 })).reason).toContain('--owner after-restore');
   });
 
   it('a lease only blocks, also in a backup of the restored cluster, until an operator frees it', async () => {
