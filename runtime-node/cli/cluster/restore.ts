@@ -182,10 +182,11 @@ function howToStart(same: readonly string[], { to, nodes, id: node }: Flags): re
   const serve = shellLine(['serve', '--id', `${node ?? 1}`, '--data', data, ...same, '--peers', peers]);
   const up = shellLine(['up', '--data', to, '--nodes', `${nodes}`, ...same]);
   return [
+    'A backup has no flags. Add those of the old cluster to any command below, above all --certs and --access-file.',
     ...(node === undefined && nodes % 2 === 1 ? ['Start the cluster on this computer:', `  ${up}`] : []),
     node === undefined
-      ? 'To run it elsewhere, move each folder to its computer, and start its node with --client and your other flags, such as --certs and --access-file:'
-      : 'Start the node with --client and your other flags, such as --certs and --access-file:',
+      ? 'To run it elsewhere, move each folder to its computer, and start its node with --client:'
+      : 'Start the node with --client:',
     `  ${serve}`,
   ];
 }

@@ -102,7 +102,7 @@ it('a node takes a backup that `wavetank restore` restores', async () => {
   await expect(node.backup()).rejects.toThrow('stopping');
   expect(
     await run(['restore', '--backup-store', store, '--to', restored, '--cluster', 'new', '--nodes', '1']),
-  ).toMatchObject({ code: 0 });
+  ).toMatchObject({ code: 0, text: expect.stringMatching(/--certs and --access-file[^]*wavetank up/) });
 
   await using again = await startReplicated(system, {
     ...options,
