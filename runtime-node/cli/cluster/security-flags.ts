@@ -1,5 +1,6 @@
 /** Turns the flags for TLS, authentication and the audit log into the options of a node. */
 
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Command } from 'commander';
@@ -27,20 +28,30 @@ export function securityFilesOf(flags: SecurityFlags, node: number, command: Com
       ? undefined
       : ({ type: 'Pem', cert: nodeCert, key: nodeKey } as const);
   if (certs === undefined) return { tls, nodeTls, nodeCa, clientCa, accessFile, auditLog };
-  const own = {
+  const own = (): TlsFiles => ({
     type: 'Pem',
-    cert: join(certs, `node-${node}.crt`),
-    key: join(certs, `node-${node}.key`),
-  } as const;
-  const ca = join(certs, 'ca.crt');
+    cert: fileIn(certs, `node-${node}.crt`),
+    key: fileIn(certs, `node-${node}.key`),
+  });
   return {
-    tls: tls ?? own,
-    nodeTls: nodeTls ?? own,
-    nodeCa: nodeCa ?? ca,
-    clientCa: clientCa ?? (accessFile === undefined ? undefined : ca),
+    tls: tls ?? own(),
+    nodeTls: nodeTls ?? own(),
+    nodeCa: nodeCa ?? fileIn(certs, 'ca.crt'),
+    clientCa: clientCa ?? (accessFile === undefined ? undefined : fileIn(certs, 'ca.crt')),
     accessFile,
     auditLog,
   };
+}
+
+/** Refuses a missing file here, because its reader would name the flag for that single file. */
+function fileIn(certs: string, name: string): string {
+  const path = join(certs, name);
+  if (existsSync(path)) return path;
+  return refuse(
+    existsSync(certs) && statSync(certs).isFile()
+      ? `--certs ${quoted(certs)} is a file: give its folder, as \`wavetank certs\` writes it.`
+      : `cannot find ${path} (--certs): give a folder that this user may read, with the files of \`wavetank certs\` for this node.`,
+  );
 }
 
 /** Undefined if clients connect without TLS. */
