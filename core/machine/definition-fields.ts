@@ -49,10 +49,11 @@ export function withFields(known: object): Check {
   return (given, name) => problemWithOptions(fieldsOf(given), known, `${name}.`, unknownField());
 }
 
-/** For an object whose fields the user names, such as `reads`. A Map, a promise or the methods of a class give no such fields. */
+/** For an object whose fields the user names, such as `reads`. An array, a Map, a promise or the methods of a class give no such fields. */
 export function byName(wanted: string, rule: Rule): Check {
   return (given, name) => {
-    if (!hasEntries(given)) return `${name} must be an object with ${wanted}, not ${typeInWords(given)}`;
+    if (!hasEntries(given) || Array.isArray(given))
+      return `${name} must be an object with ${wanted}, not ${typeInWords(given)}`;
     const [method] = inheritedNames(given);
     if (method !== undefined)
       return `${name} has "${method}" as a method of a class, which is never called. Write a plain object with ${wanted}`;

@@ -55,7 +55,9 @@ export function problemWithOptions(
 ): string | undefined {
   if (given === undefined) return problemWithRequired(undefined, known, path);
   if (!isRecord(given))
-    return `${path === '' ? 'the options' : path.slice(0, -1)} must be an object, not ${typeInWords(given)}`;
+    return path === ''
+      ? `the options must be an object, not ${typeInWords(given)}`
+      : `${path.slice(0, -1)} must be an object, not ${typeInWords(given)}. Its fields are ${Object.keys(known).join(', ')}`;
   for (const name in given) {
     const rule = (known as Readonly<Record<string, Rule | undefined>>)[name];
     if (rule === ANY) continue;

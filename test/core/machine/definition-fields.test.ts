@@ -31,6 +31,7 @@ it.each<[keyof typeof FORMS, object, string]>([
   ['entity', { codec: JSON }, 'codec must be a codec with encode and decode'],
   ['entity', { messages: [1] }, 'messages must be an arbitrary'],
   ['entity', { always: nothing }, 'always must be an object with functions by name'],
+  ['entity', { always: [nothing] }, "such as { 'no debt': (…) => … }, not an array"],
   ['entity', { always: { 'no debt': true } }, 'always.no debt must be a function'],
   ['entity', { receive: undefined }, '"receive" is missing'],
   ['workflow', { authorise: nothing }, 'Did you mean "authorize"?'],
@@ -39,7 +40,7 @@ it.each<[keyof typeof FORMS, object, string]>([
   ['workflow', { version: 2, previous: { 1: 'old' } }, 'previous.1 must be a function'],
   ['effect', { atempts: 1 }, 'Did you mean "attempts"?'],
   ['effect', { backoff: { firstms: 1 } }, 'no field "backoff.firstms". Did you mean "firstMs"?'],
-  ['effect', { backoff: 100 }, 'backoff must be an object'],
+  ['effect', { backoff: 100 }, 'backoff must be an object, not a number. Its fields are firstMs, maxMs'],
   ['effect', { fake: { ...fake, recieve: nothing } }, 'no field "fake.recieve"'],
 ])('%s with %o is refused', (form, fields, problem) => {
   expect(() => FORMS[form](fields)).toThrow(TypeError);

@@ -16,6 +16,18 @@ export const GUESSES: Readonly<Record<string, readonly Bug[]>> = {
       ),
       edit('core/machine/entity.ts', '{ ...fieldsOf(definition) }', '{ ...definition }'),
     ),
+    bug(
+      'array-of-checks-taken',
+      'checks in an array are taken, and named by their index',
+      edit('core/machine/definition-fields.ts', ' || Array.isArray(given)', ''),
+    ),
+  ],
+  'test/runtime-node/store/backups/counters.test.ts': [
+    bug(
+      'busy-lock-blames-a-holder',
+      'after a restore, the client names a holder of a lock that nobody holds',
+      edit('runtime-node/client/lock-grant.ts', 'reason: answer.reason', 'reason: undefined'),
+    ),
   ],
   'test/core/entities/shape.test.ts': [
     bug(
