@@ -1,15 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { loadSystem } from '../../runtime-node/systems/load-system.js';
-import {
-  buildTimeline,
-  debugCommand,
-  formatTrace,
-  openSession,
-  parseTrace,
-  recordSystem,
-  subjectOf,
-} from '../../sim/index.js';
+import { parseTrace, recordSystem } from '../../sim/index.js';
+import { buildTimeline } from '../../sim/store/defaults.js';
+import { subjectOf } from '../../sim/system/plain-subject.js';
+import { command as debugCommand } from '../../sim/trace/debugger.js';
+import { openSession } from '../../sim/trace/debugger/session.js';
+import { formatTrace } from '../../sim/trace/record.js';
 
 const read = (file: string): string => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8');
 const table = /^\| Condition .*\n\| -.*\n((?:\|.*\n)+)/m.exec(read('sim/docs/traces.md'))?.[1] ?? '';

@@ -5,14 +5,10 @@
 
 import { afterEach, expect, test } from 'vitest';
 import { changeMembers, listMembers, type MembersChange } from '../../runtime-node/index.js';
-import {
-  checkLinearizable,
-  explainCounterexample,
-  keyValueModel,
-  type KeyValueInput,
-  type KeyValueOutput,
-  type Operation,
-} from '../../sim/index.js';
+import { checkLinearizable, type Operation } from '../../sim/index.js';
+import { keyValueModel } from '../../sim/check/linearizability/key-value-model.js';
+import type { KeyValueInput, KeyValueOutput } from '../../sim/check/linearizability/key-value-operations.js';
+import { explainCounterexample } from '../../sim/check/linearizability/report.js';
 import { watchOwnPauses } from './own-pauses.js';
 import { startRealClients } from './real-clients.js';
 import { createRealCluster, type RealCluster } from './real-cluster.js';

@@ -4,8 +4,10 @@
  */
 
 import { afterEach, expect, test, vi } from 'vitest';
-import { partitionOfKey } from '../../core/index.js';
-import { checkLinearizable, explainCounterexample, keyValueModel } from '../../sim/index.js';
+import { partitionOfKey } from '../../core/keys/partition-of-key.js';
+import { checkLinearizable } from '../../sim/index.js';
+import { keyValueModel } from '../../sim/check/linearizability/key-value-model.js';
+import { explainCounterexample } from '../../sim/check/linearizability/report.js';
 import { startRealClients } from './real-clients.js';
 import { createRealCluster, type RealCluster } from './real-cluster.js';
 

@@ -1,6 +1,7 @@
 /** Clients of a real cluster: they keep asking under the same operation id until they are answered. */
 
-import type { KeyValueInput, KeyValueOutput, Operation } from '../../sim/index.js';
+import type { Operation } from '../../sim/index.js';
+import type { KeyValueInput, KeyValueOutput } from '../../sim/check/linearizability/key-value-operations.js';
 
 export interface RealClients {
   readonly history: Operation<KeyValueInput, KeyValueOutput>[];

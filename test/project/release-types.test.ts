@@ -3,12 +3,12 @@
 import { expect, test } from 'vitest';
 import {
   defineEntity,
-  type AdminRequest,
   type EntityContext,
   type EntityDefinition,
   type NodeEvent,
   type NodeRequest,
 } from '../../core/index.js';
+import type { AdminRequest } from '../../core/messages/admin.js';
 import {
   createClient,
   type Entities,

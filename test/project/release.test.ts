@@ -6,7 +6,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { checkNodeOptions, createNode, nodeId } from '../../core/index.js';
+import { createNode, nodeId } from '../../core/index.js';
+import { checkNodeOptions } from '../../core/settings/options.js';
 import { recordedEnv } from '../../runtime-node/processes/index.js';
 import { parseScenario, run, type KeyValueScenario } from '../../sim/index.js';
 

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 
-import { SessionCode } from '../../core/index.js';
+import { SessionCode } from '../../core/transactions/calls.js';
 import { createClient } from '../../runtime-node/client/index.js';
 import { startServer } from '../../runtime-node/index.js';
 import { createNodeService } from '../../runtime-node/store/node-service.js';

@@ -17,15 +17,14 @@ import {
   logIndex,
   monotonicMs,
   nodeId,
-  radixGet,
-  radixSet,
   TransactionCode,
   wallMs,
-  type GroupState,
   type Operation,
   type RequestId,
   type TransactionId,
 } from '../../../core/index.js';
+import { radixGet, radixSet } from '../../../core/collections/radix-array.js';
+import type { GroupState } from '../../../core/node/state.js';
 import { stamp } from './made-up.js';
 
 const now = { monotonic: monotonicMs(0), wall: wallMs(100) };

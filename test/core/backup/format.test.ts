@@ -9,7 +9,9 @@ import {
   partName,
   withChecksum,
 } from '../../../core/backup/manifest.js';
-import { nodeId, sha256, utf8Bytes } from '../../../core/index.js';
+import { nodeId } from '../../../core/index.js';
+import { sha256 } from '../../../core/collections/sha256.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
 import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
 import { restoreAndStart } from '../../../sim/store/backups/restored.js';
 import { addBackup, idOf, keyRecords, refusalOf, version } from './made-up.js';

@@ -9,16 +9,9 @@ import {
 } from '../../../core/backup/manifest.js';
 import { endPart, startParts, writeRecord } from '../../../core/backup/parts.js';
 import type { BackupRecord } from '../../../core/backup/records.js';
-import {
-  nodeId,
-  revision,
-  utf8Bytes,
-  wallMs,
-  ZERO_TIMESTAMP,
-  type KeyVersion,
-  type Timestamp,
-} from '../../../core/index.js';
-import type { Removed } from '../../../core/operations/entries.js';
+import { nodeId, revision, wallMs, ZERO_TIMESTAMP, type Timestamp } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import type { KeyVersion, Removed } from '../../../core/operations/entries.js';
 import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
 
 export const OWN = { cluster: 'test', clusterId: 'c1' };

@@ -1,17 +1,17 @@
 /** The logs of a cluster with one hashed partition, in which the key space "s" is split twice and merged once while it is written. */
 
 import {
-  answerRead,
   applyCommand,
   EMPTY_PARTITION,
   groupId,
   logIndex,
-  utf8Bytes,
   type Command,
-  type KeySpan,
   type Operation,
   type PartitionState,
 } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import type { KeySpan } from '../../../core/keys/key-span.js';
+import { answerRead } from '../../../core/partition/execute.js';
 import { FIRST_CURSOR, type RangeOutcome } from '../../../core/operations/range-command.js';
 import { changeOf, mapIn, mapVersion, type MapChange } from '../../../core/placement/partition-map.js';
 import { routeKey } from '../../../core/placement/routing.js';

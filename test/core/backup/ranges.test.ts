@@ -19,21 +19,18 @@ import { encodeManifest, parseManifest, type Manifest } from '../../../core/back
 import {
   createNode,
   DEFAULT_NODE_OPTIONS,
-  emptyRadixArray,
   KeyValueCode,
   logIndex,
-  mapGet,
-  mapSet,
   monotonicMs,
   nodeId,
-  radixSet,
   TransactionCode,
   wallMs,
   type ClientAnswer,
-  type GroupState,
-  type NodeState,
   type PartitionState,
 } from '../../../core/index.js';
+import { mapGet, mapSet } from '../../../core/collections/ordered-map.js';
+import { emptyRadixArray, radixSet } from '../../../core/collections/radix-array.js';
+import type { GroupState, NodeState } from '../../../core/node/state.js';
 import type { OwnedRange } from '../../../core/partition/ranges/ownership.js';
 import { rangesOf } from '../../../core/placement/partition-map.js';
 import { routeKey } from '../../../core/placement/routing.js';

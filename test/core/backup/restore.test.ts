@@ -1,15 +1,10 @@
 import { describe, expect, it } from 'vitest';
 
 import type { BackupRecord } from '../../../core/backup/records.js';
-import {
-  groupId,
-  logIndex,
-  mapGet,
-  nodeId,
-  type KeyEntry,
-  type SequenceRecord,
-} from '../../../core/index.js';
-import type { Removed } from '../../../core/operations/entries.js';
+import { groupId, logIndex, nodeId } from '../../../core/index.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
+import type { KeyEntry, Removed } from '../../../core/operations/entries.js';
+import type { SequenceRecord } from '../../../core/operations/sequence-command.js';
 import { beforeExtension, MAX_EARLIER_EXPIRIES } from '../../../core/partition/earlier-expiries.js';
 import { restoreAndStart, type RestoredPartition } from '../../../sim/store/backups/restored.js';
 import { addBackup, idOf, keyRecords, refusalOf, stamp, version } from './made-up.js';

@@ -1,7 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { dataCodec, utf8Bytes, utf8Text } from '../../../core/index.js';
+import { dataCodec } from '../../../core/index.js';
+import { utf8Bytes, utf8Text } from '../../../core/data/utf8.js';
 import { runs } from '../../support/tiers.js';
 
 const { encode, decode } = dataCodec();

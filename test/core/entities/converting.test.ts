@@ -1,17 +1,10 @@
 /** The messages that an entity has left for itself, after a change of its version. */
 
 import { expect, it } from 'vitest';
-import {
-  dataCodec,
-  defineEffect,
-  defineEntity,
-  handleMessage,
-  NO_ENTITY_RECORD,
-  stateInRecord,
-  type Entity,
-  type EntityInput,
-  type EntityRecord,
-} from '../../../core/index.js';
+import { dataCodec, defineEffect, defineEntity, type Entity } from '../../../core/index.js';
+import { handleMessage, stateInRecord } from '../../../core/entities/handle.js';
+import type { EntityInput } from '../../../core/entities/input.js';
+import { NO_ENTITY_RECORD, type EntityRecord } from '../../../core/entities/record.js';
 import { plainEnvelope } from '../../../core/operations/entity-command.js';
 import { defined } from '../../support/defined.js';
 

@@ -1,18 +1,15 @@
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { dataCodec, defineEntity, type Entity, type EntityDefinition } from '../../../core/index.js';
+import { handleMessage, stateInRecord } from '../../../core/entities/handle.js';
+import type { EntityInput } from '../../../core/entities/input.js';
+import { NO_ENTITY_RECORD } from '../../../core/entities/record.js';
 import {
-  dataCodec,
   decodeEntityRecord,
-  defineEntity,
-  handleMessage,
-  NO_ENTITY_RECORD,
-  stateInRecord,
-  type Entity,
-  type EntityDefinition,
-  type EntityInput,
-} from '../../../core/index.js';
-import { encodeEntityRecord, hasTimers } from '../../../core/wire/records/entity-record.js';
+  encodeEntityRecord,
+  hasTimers,
+} from '../../../core/wire/records/entity-record.js';
 import { entityRecord } from './arbitraries.js';
 
 type Definition = EntityDefinition<Record<string, unknown>, unknown, unknown>;

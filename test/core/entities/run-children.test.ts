@@ -1,8 +1,8 @@
 /** Parents and children: their inputs, their keys, and what each learns of the other's end. */
 
 import { describe, expect, it } from 'vitest';
-import { defineWorkflow, entityKey, type Flow, type FlowStep } from '../../../core/index.js';
-import { plainEnvelope } from '../../../core/operations/entity-command.js';
+import { defineWorkflow, type Flow, type FlowStep } from '../../../core/index.js';
+import { entityKey, plainEnvelope } from '../../../core/operations/entity-command.js';
 import { LONGEST_CYCLE, MAX_SEARCHES } from '../../../core/workflows/cycles.js';
 import { MAX_KNOWN_CHILDREN } from '../../../core/workflows/steps.js';
 import { runOf, started, startedByFirstRules, workflow, type TestRun } from './run-driver.js';

@@ -2,8 +2,8 @@
 
 import { expect } from 'vitest';
 import { withOutbox } from '../../../core/entities/handle.js';
-import { defineWorkflow, entityKey, type Flow } from '../../../core/index.js';
-import { plainEnvelope } from '../../../core/operations/entity-command.js';
+import { defineWorkflow, type Flow } from '../../../core/index.js';
+import { entityKey, plainEnvelope } from '../../../core/operations/entity-command.js';
 import { a, runOf, workflow, type TestRun } from './run-driver.js';
 
 export const child = defineWorkflow({

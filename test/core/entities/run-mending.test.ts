@@ -1,8 +1,8 @@
 /** What an operator can do about a failed child, a failed run that is to be undone, and a clean-up that waits for a child. */
 
 import { describe, expect, it } from 'vitest';
-import { defineWorkflow, entityKey, type Flow, type FlowStep, type Result } from '../../../core/index.js';
-import { plainEnvelope } from '../../../core/operations/entity-command.js';
+import { defineWorkflow, type Flow, type FlowStep, type Result } from '../../../core/index.js';
+import { entityKey, plainEnvelope } from '../../../core/operations/entity-command.js';
 import { LONG_JOURNAL_ROWS } from '../../../core/workflows/failed-children.js';
 import { HELD_UNTIL_STUCK_MS } from '../../../core/workflows/held-clean-up.js';
 import { NOT_UNDONE } from '../../../core/workflows/warnings.js';

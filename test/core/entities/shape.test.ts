@@ -1,15 +1,9 @@
 /** An entity does not handle a message with a state that was stored for another `initial`. */
 
 import { expect, it } from 'vitest';
-import {
-  dataCodec,
-  defineEntity,
-  handleMessage,
-  NO_ENTITY_RECORD,
-  stateInRecord,
-  type Entity,
-  type EntityRecord,
-} from '../../../core/index.js';
+import { dataCodec, defineEntity, type Entity } from '../../../core/index.js';
+import { handleMessage, stateInRecord } from '../../../core/entities/handle.js';
+import { NO_ENTITY_RECORD, type EntityRecord } from '../../../core/entities/record.js';
 import { decodeEntityRecord, encodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 
 type Fields = Record<string, unknown>;

@@ -1,7 +1,8 @@
 /** A sequence keeps each idempotency key for ten minutes, however many there are. */
 
 import { expect, it } from 'vitest';
-import { mapForEach, mapGet, type ClientCall, type FullNodeOptions } from '../../../core/index.js';
+import type { ClientCall, FullNodeOptions } from '../../../core/index.js';
+import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { isReplyKey } from '../../../core/keys/row-keys.js';
 import { KEYED_ALLOCATION_MS } from '../../../core/partition/sequence-block.js';

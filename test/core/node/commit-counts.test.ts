@@ -1,7 +1,9 @@
 /** The rounds, steps and syncs of commits, and their failures under contention. All times are virtual. */
 
 import { expect, it } from 'vitest';
-import { DEFAULT_NODE_OPTIONS, partitionOfKey, ScriptCode, utf8Bytes } from '../../../core/index.js';
+import { DEFAULT_NODE_OPTIONS, ScriptCode } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { drawBelow, streamOf } from '../../../sim/world/chance.js';
 import { put } from './driver.js';
 import { startTimedCluster, type TimedCluster } from './timed-cluster.js';

@@ -3,13 +3,13 @@
 import { describe, expect, it } from 'vitest';
 import { sizeOfGroup } from '../../../core/actors/group-contents.js';
 import {
-  forEachLeaf,
   LockCode,
   SequenceCode,
   type ClientAnswer,
   type Operation,
   type PartitionState,
 } from '../../../core/index.js';
+import { forEachUnpackedLeaf as forEachLeaf } from '../../../core/collections/tree-node.js';
 import { bytesInMemory, measure } from '../../../core/partition/paging/paged-maps.js';
 import { sizeOfSpan } from '../../../core/partition/ranges/size.js';
 import { ask, execute, pass } from './kept-apart.js';

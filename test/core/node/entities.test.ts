@@ -2,13 +2,13 @@ import { expect, it } from 'vitest';
 import {
   dataCodec,
   defineEntity,
-  entityKey,
   KeyValueCode,
-  problemWith,
-  radixGet,
   type ClientCall,
   type RequestId,
 } from '../../../core/index.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import { entityKey } from '../../../core/operations/entity-command.js';
+import { problemWith } from '../../../core/operations/validate.js';
 import { commandsAfter } from './operations.js';
 import {
   get,

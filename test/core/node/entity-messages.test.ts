@@ -2,16 +2,9 @@ import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { compareTimestamps } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
-import {
-  dataCodec,
-  defineEffect,
-  defineEntity,
-  entityKey,
-  KeyValueCode,
-  groupId,
-} from '../../../core/index.js';
+import { dataCodec, defineEffect, defineEntity, KeyValueCode, groupId } from '../../../core/index.js';
+import { entityKey, plainEnvelope, type Envelope } from '../../../core/operations/entity-command.js';
 import type { ClientCall, RequestId, Result } from '../../../core/index.js';
-import { plainEnvelope, type Envelope } from '../../../core/operations/entity-command.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { groupOf, startReadyCluster, type TestCluster } from './support.js';
 import { ledPartition, NO_ENTITIES } from '../../../core/actors/entities/state.js';

@@ -17,10 +17,10 @@ import {
   defineEffect,
   defineEntity,
   defineWorkflow,
-  entityKey,
   KeyValueCode,
   type Flow,
 } from '../../../core/index.js';
+import { entityKey, plainEnvelope } from '../../../core/operations/entity-command.js';
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import {
   expiryOfReply,
@@ -30,7 +30,6 @@ import {
   ROW_PREFIX,
   rowsOf,
 } from '../../../core/keys/row-keys.js';
-import { plainEnvelope } from '../../../core/operations/entity-command.js';
 import { hasReclaimable } from '../../../core/partition/dead/search.js';
 import { startApplication } from './application.js';
 

@@ -1,11 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  partitionOfKey,
-  utf8Bytes,
-  type Operation,
-  type PageOutcome,
-  type ScanOperation,
-} from '../../../core/index.js';
+import type { Operation, PageOutcome, ScanOperation } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import type { FullNodeOptions } from '../../../core/settings/options.js';
 import { Driver, put } from './driver.js';
 import { groupOf, limited, type InFlight } from './support.js';

@@ -4,9 +4,7 @@ import { describe, expect, it } from 'vitest';
 import {
   dataCodec,
   defineEntity,
-  entityKey,
   KeyValueCode,
-  MAX_EXPIRES_MS,
   type ClientAnswer,
   type ClientCall,
   type FullNodeOptions,
@@ -14,6 +12,8 @@ import {
   type ScanOperation,
   type Timestamp,
 } from '../../../core/index.js';
+import { entityKey } from '../../../core/operations/entity-command.js';
+import { MAX_EXPIRES_MS } from '../../../core/operations/key-value-command.js';
 import { acquire, call, commandsAfter, ephemeral, getLock, setFor } from './operations.js';
 import { Ranged } from './ranging.js';
 import { get, groupOf, set, startReadyCluster, textOf, type TestCluster } from './support.js';

@@ -1,14 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  groupId,
-  KeyValueCode,
-  ScriptCode,
-  SessionCode,
-  transactionIdOf,
-  utf8Bytes,
-  type SessionOperation,
-  type Timestamp,
-} from '../../../core/index.js';
+import { groupId, KeyValueCode, ScriptCode, transactionIdOf, type Timestamp } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { SessionCode, type SessionOperation } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, put } from './driver.js';
 import { commandsAfter } from './operations.js';
 import { get, set, type InFlight } from './support.js';

@@ -1,7 +1,9 @@
 /** A commit whose participant has no record of it, because the retry window has passed or a merge has removed the partition. */
 
 import { expect, it } from 'vitest';
-import { ScriptCode, utf8Bytes, type NodeOptions, type RunAnswer } from '../../../core/index.js';
+import { ScriptCode, type NodeOptions } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import type { RunAnswer } from '../../../core/transactions/calls.js';
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 import { Driver, keyIn } from './driver.js';

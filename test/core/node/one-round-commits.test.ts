@@ -1,12 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  ScriptCode,
-  SessionCode,
-  utf8Bytes,
-  type KeyValueOutcome,
-  type NodeOptions,
-  type RunAnswer,
-} from '../../../core/index.js';
+import { ScriptCode, type KeyValueOutcome, type NodeOptions } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { SessionCode, type RunAnswer } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, put } from './driver.js';
 import { commandsAfter, operationsOf } from './operations.js';
 import { get, groupOf, set, textOf, type InFlight } from './support.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { mapForEach } from '../../../core/index.js';
+import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { Driver, keyIn, put } from './driver.js';
 import { commandsAfter } from './operations.js';
 import { groupOf } from './support.js';

@@ -11,10 +11,10 @@ import {
   defineWorkflow,
   groupId,
   KeyValueCode,
-  mapGet,
   type Entity,
   type Flow,
 } from '../../../core/index.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
 import { startApplication } from './application.js';
 import { newToken } from './kept-apart.js';
 import { limited } from './support.js';

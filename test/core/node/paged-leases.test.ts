@@ -2,7 +2,9 @@
 
 import { describe, expect, it } from 'vitest';
 import { leaderBytes } from '../../../core/actors/table-bytes.js';
-import { dataCodec, defineEntity, entityKey, KeyValueCode, radixGet } from '../../../core/index.js';
+import { dataCodec, defineEntity, KeyValueCode } from '../../../core/index.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import { entityKey } from '../../../core/operations/entity-command.js';
 import type { ClientCall } from '../../../core/operations/command.js';
 import { ask, execute, pass } from './kept-apart.js';
 import { acquire, call, commandsAfter, lapsesOf, setFor } from './operations.js';

@@ -1,7 +1,8 @@
 /** Work that waits for pages keeps them in memory. That exceeds the key cache only by a share. */
 
 import { expect, it } from 'vitest';
-import { KeyValueCode, partitionOfKey } from '../../../core/index.js';
+import { KeyValueCode } from '../../../core/index.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { MAX_PAGE_BYTES } from '../../../core/partition/scan.js';
 import { long } from '../../support/tiers.js';
 import { ask, execute, pass } from './kept-apart.js';

@@ -1,16 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import {
   compareTimestamps,
-  headOf,
   KeyValueCode,
-  partitionsOf,
-  SessionCode,
   TransactionCode,
   type KeyValueOutcome,
-  type LockNeed,
   type Operation,
   type PageOutcome,
 } from '../../../core/index.js';
+import type { LockNeed } from '../../../core/operations/transaction-command.js';
+import { headOf, partitionsOf } from '../../../core/placement/partition-map.js';
+import { SessionCode } from '../../../core/transactions/calls.js';
 import { ephemeral, setFor } from './operations.js';
 import { Ranged, SPACE, textOf } from './ranging.js';
 import { get, set } from './support.js';

@@ -1,27 +1,27 @@
 /** A cluster with a registered key space, and a client that waits for its answers. */
 
-import {
-  decodeCommand,
-  headOf,
-  mapForEach,
-  mapOfNode,
-  radixGet,
-  rangesOf,
-  type ClientAnswer,
-  type ClientCall,
-  type FullNodeOptions,
-  type NodeRequest,
-  type Operation,
-  type PageOutcome,
-  type RangeAnswer,
-  type RangeCommand,
-  type ScanOperation,
-  type SessionAnswer,
-  type SessionOperation,
-  type SessionOptions,
-  type TransactionCall,
-  type TransactionHandle,
+import type {
+  ClientAnswer,
+  ClientCall,
+  FullNodeOptions,
+  NodeRequest,
+  Operation,
+  PageOutcome,
+  ScanOperation,
 } from '../../../core/index.js';
+import { mapForEach } from '../../../core/collections/ordered-map.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { RangeAnswer, RangeCommand } from '../../../core/messages/range-admin.js';
+import { mapOfNode } from '../../../core/node/status.js';
+import { headOf, rangesOf } from '../../../core/placement/partition-map.js';
+import type {
+  SessionAnswer,
+  SessionOperation,
+  SessionOptions,
+  TransactionCall,
+  TransactionHandle,
+} from '../../../core/transactions/calls.js';
+import { decodeCommand } from '../../../core/wire/operations/command.js';
 import { set, startReadyCluster, type InFlight, type TestCluster } from './support.js';
 
 export const SPACE = 'k';

@@ -1,7 +1,8 @@
 /** Dead entries on a node: when its leader reclaims them, what it reads for that, and what is left on the disk. */
 
 import { expect, it } from 'vitest';
-import { forEachLeaf, type NodeOptions } from '../../../core/index.js';
+import type { NodeOptions } from '../../../core/index.js';
+import { forEachUnpackedLeaf as forEachLeaf } from '../../../core/collections/tree-node.js';
 import { ask, coldKeys, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, set, startReadyNode, type TestNode } from './support.js';

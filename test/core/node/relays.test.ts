@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { dataCodec, defineEntity, defineWorkflow, entityKey, type Flow } from '../../../core/index.js';
+import { dataCodec, defineEntity, defineWorkflow, type Flow } from '../../../core/index.js';
+import { entityKey } from '../../../core/operations/entity-command.js';
 import { startReadyCluster, type InFlight } from './support.js';
 
 const stock = defineEntity<{ taken: number }, null, number>({

@@ -5,7 +5,6 @@ import { describe, expect, it } from 'vitest';
 import { hostRequest } from '../../../core/messages/admin.js';
 import {
   KeyValueCode,
-  mapGet,
   revision,
   SetFlag,
   type ClientAnswer,
@@ -13,6 +12,7 @@ import {
   type NodeOptions,
   type Operation,
 } from '../../../core/index.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
 import { stillApplyingRetention, stillCheckpointing } from '../../../core/node/compaction.js';
 import { RETENTION_POLICIES_KEY } from '../../../core/operations/hold-command.js';
 import { encodePolicies, nextBorder, type RetentionPolicy } from '../../../core/partition/mvcc/policies.js';

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 
-import { utf8Bytes, type KeyValueOutcome, type RunAnswer } from '../../../core/index.js';
+import type { KeyValueOutcome } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import type { RunAnswer } from '../../../core/transactions/calls.js';
 import { Driver, put } from './driver.js';
 
 it('a script that has waited for its start reads a clock that is not before the writes that it sees', () => {

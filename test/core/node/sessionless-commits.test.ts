@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
 
 import { compareTimestamps } from '../../../core/clock/hybrid-clock.js';
-import { ScriptCode, utf8Bytes, type KeyValueOutcome, type RunAnswer } from '../../../core/index.js';
+import { ScriptCode, type KeyValueOutcome } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import type { RunAnswer } from '../../../core/transactions/calls.js';
 import { Driver, keyIn } from './driver.js';
 import { commandsAfter, operationsOf } from './operations.js';
 import { get, groupOf, revisionOf, set, textOf, type InFlight } from './support.js';

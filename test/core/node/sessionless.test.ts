@@ -1,7 +1,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { ScriptCode, utf8Bytes, type RunAnswer } from '../../../core/index.js';
+import { ScriptCode } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import type { RunAnswer } from '../../../core/transactions/calls.js';
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { runs } from '../../support/tiers.js';
 import { Driver, put } from './driver.js';

@@ -1,10 +1,10 @@
 /** Reads, sessions, scripts, ephemeral entries and logs stay within their shares of a node's memory. */
 
 import { describe, expect, it } from 'vitest';
-import { KeyValueCode, type RunAnswer } from '../../../core/index.js';
+import { KeyValueCode } from '../../../core/index.js';
+import { type RunAnswer, SessionCode } from '../../../core/transactions/calls.js';
 import { groupsToReplay } from '../../../core/node/readiness.js';
 import { ScriptCode } from '../../../core/script/effects.js';
-import { SessionCode } from '../../../core/transactions/calls.js';
 import { Driver, put } from './driver.js';
 import { ask, execute, newToken, pass } from './kept-apart.js';
 import { ephemeral } from './operations.js';

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
-import { ScriptCode, SessionCode, utf8Bytes, type RunAnswer } from '../../../core/index.js';
+import { ScriptCode } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { SessionCode, type RunAnswer } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, put } from './driver.js';
 import { commandsAfter } from './operations.js';
 import { get, groupOf, set, textOf, type InFlight } from './support.js';

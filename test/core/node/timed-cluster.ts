@@ -6,13 +6,13 @@ import {
   DEFAULT_NODE_OPTIONS,
   monotonicMs,
   nodeId,
-  radixGet,
   wallMs,
   type NodeAnswer,
   type NodeOptions,
   type NodeRequest,
-  type NodeState,
 } from '../../../core/index.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeState } from '../../../core/node/state.js';
 import type { NodeEvent, NodeMachine } from '../../../core/node/host.js';
 
 type Effect = ReturnType<NodeMachine['step']>['effects'][number];

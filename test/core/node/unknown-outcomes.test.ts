@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
-import { ScriptCode, utf8Bytes } from '../../../core/index.js';
+import { ScriptCode } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
 import { nodeId } from '../../../core/machine/units.js';
 import {
   isUnknownOutcome,

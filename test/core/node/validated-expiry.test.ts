@@ -2,9 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 
-import { KeyValueCode, ScriptCode, utf8Bytes, type RunAnswer } from '../../../core/index.js';
+import { KeyValueCode, ScriptCode } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { type RunAnswer, SessionCode, type SessionOperation } from '../../../core/transactions/calls.js';
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
-import { SessionCode, type SessionOperation } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, put } from './driver.js';
 import { call, setFor } from './operations.js';
 import { get, textOf, type InFlight } from './support.js';

@@ -3,11 +3,11 @@ import {
   applyCommand,
   EMPTY_PARTITION,
   logIndex,
-  mapGet,
   type Operation,
   type PartitionState,
   type RequestId,
 } from '../../../core/index.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
 import { problemWith } from '../../../core/operations/validate.js';
 import { reclaim } from '../../../core/partition/dead/reclaim.js';
 import { stamp } from '../backup/made-up.js';

@@ -2,15 +2,15 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   applyCommand,
-  countRetries,
   EMPTY_PARTITION,
   logIndex,
   nodeId,
-  OWN_REQUEST_ID_PREFIX,
   wallMs,
   type PartitionState,
   type RequestId,
 } from '../../../core/index.js';
+import { OWN_REQUEST_ID_PREFIX } from '../../../core/operations/command.js';
+import { countRetries } from '../../../core/partition/retry-table.js';
 import { RETRY_CODEC } from '../../../core/wire/records/retry-blocks.js';
 import { encodeChunk, FIRST_CHUNK } from '../../../core/wire/records/snapshot-chunk.js';
 import { set } from '../node/support.js';

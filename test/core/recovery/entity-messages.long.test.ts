@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 
-import { dataCodec, defineEntity, entityKey, nodeId, type Result } from '../../../core/index.js';
+import { dataCodec, defineEntity, nodeId, type Result } from '../../../core/index.js';
+import { entityKey } from '../../../core/operations/entity-command.js';
 import { mapIn } from '../../../core/placement/partition-map.js';
 import { routeKey } from '../../../core/placement/routing.js';
 import { MAX_MESSAGE_TEXT } from '../../../core/recovery/entity-messages.js';

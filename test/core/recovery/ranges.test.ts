@@ -4,14 +4,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { snapshotChanges } from '../../../core/backup/founding.js';
-import {
-  encodeCommand,
-  isInSpan,
-  mapForEach,
-  mapGet,
-  nodeId,
-  type PartitionState,
-} from '../../../core/index.js';
+import { nodeId, type PartitionState } from '../../../core/index.js';
+import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
+import { isInSpan } from '../../../core/keys/key-span.js';
+import { encodeCommand } from '../../../core/wire/operations/command.js';
 import { ownsKey } from '../../../core/partition/ranges/ownership.js';
 import { headOf, isRemoved, mapIn, partitionsOf, rangesOf } from '../../../core/placement/partition-map.js';
 import { routeKey } from '../../../core/placement/routing.js';

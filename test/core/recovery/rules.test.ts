@@ -4,16 +4,16 @@ import { describe, expect, it } from 'vitest';
 
 import {
   EMPTY_PARTITION,
-  encodeCommand,
   groupId,
   logIndex,
-  mapGet,
-  ROSTER_KEY,
-  simpleConfiguration,
-  utf8Bytes,
   type Command,
   type PartitionState,
 } from '../../../core/index.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { ROSTER_KEY } from '../../../core/placement/roster.js';
+import { simpleConfiguration } from '../../../core/raft/configuration.js';
+import { encodeCommand } from '../../../core/wire/operations/command.js';
 import { bestLog } from '../../../core/recovery/best-log.js';
 import { brokenEntryOf } from '../../../core/recovery/broken-entry.js';
 import { withFloorOf } from '../../../core/recovery/meta-group.js';

@@ -1,15 +1,10 @@
 /** Stops simulated runs at many moments, and gives the disks of their nodes together with what was really committed. */
 
-import {
-  entryAt,
-  nodeId,
-  radixForEach,
-  withDefaultTuning,
-  type Entry,
-  type NodeState,
-  type Stored,
-  type Timestamp,
-} from '../../../core/index.js';
+import { entryAt, nodeId, type Entry, type Timestamp } from '../../../core/index.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { withDefaultTuning } from '../../../core/settings/options.js';
 import type { Reading, ReplayTuning } from '../../../core/recovery/replay.js';
 import type { Folder } from '../../../core/recovery/survivors.js';
 import type { ChangeNotice } from '../../../core/watches/change.js';

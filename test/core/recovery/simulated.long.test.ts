@@ -5,16 +5,13 @@ import { describe, expect, it } from 'vitest';
 import { recoverGroups } from '../../../core/actors/background-writer/journal.js';
 import { snapshotChanges } from '../../../core/backup/founding.js';
 import { rangeOfKey } from '../../../core/backup/layout.js';
-import {
-  compareTimestamps,
-  mapGet,
-  nodeId,
-  PageFault,
-  partitionOfKey,
-  termAt,
-  withPageLoaded,
-  type KeyEntry,
-} from '../../../core/index.js';
+import { compareTimestamps, nodeId } from '../../../core/index.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
+import { PageFault } from '../../../core/collections/tree-node.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
+import type { KeyEntry } from '../../../core/operations/entries.js';
+import { termAt } from '../../../core/raft/log.js';
+import { withPageLoaded } from '../../../core/wire/records/leaf-pages.js';
 import { ownsKey } from '../../../core/partition/ranges/ownership.js';
 import { planRecovery, statesOf, type RecoveryPlan } from '../../../core/recovery/plan.js';
 import { readReference, replay, type Replayed } from '../../../core/recovery/replay.js';

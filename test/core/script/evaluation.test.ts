@@ -2,13 +2,13 @@
 
 import { describe, expect, it } from 'vitest';
 import {
-  DEFAULT_SCRIPT_LIMITS,
   prepareScript,
   startScript,
   stepScript,
   type ScriptAnswer,
   type ScriptStep,
 } from '../../../core/index.js';
+import { DEFAULT_SCRIPT_LIMITS } from '../../../core/script/limits.js';
 import { inShort, runScript } from './support/run.js';
 import { carryOut, clocksOf, emptyShelf } from './support/shelf.js';
 

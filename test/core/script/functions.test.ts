@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
-import { SCRIPT_FUNCTIONS } from '../../../core/index.js';
+import { FUNCTION_NAMES as SCRIPT_FUNCTIONS } from '../../../core/script/functions.js';
 import { power } from '../../../core/script/power.js';
 import { emptyShelf } from './support/shelf.js';
 import { resultOf, valueOf } from './support/run.js';

@@ -6,14 +6,10 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import {
-  DEFAULT_SCRIPT_LIMITS,
-  describeProblem,
-  highlight,
-  prepareScript,
-  SCRIPT_FUNCTIONS,
-  ScriptCode,
-} from '../../../core/index.js';
+import { describeProblem, prepareScript, ScriptCode } from '../../../core/index.js';
+import { FUNCTION_NAMES as SCRIPT_FUNCTIONS } from '../../../core/script/functions.js';
+import { highlight } from '../../../core/script/highlight.js';
+import { DEFAULT_SCRIPT_LIMITS } from '../../../core/script/limits.js';
 import { emptyShelf, type Shelf } from './support/shelf.js';
 import { resultOf, runScript } from './support/run.js';
 import { runs } from '../../support/tiers.js';

@@ -3,7 +3,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, test } from 'vitest';
-import { DEFAULT_SCRIPT_LIMITS, highlight, SCRIPT_FUNCTIONS } from '../../../core/index.js';
+import { FUNCTION_NAMES as SCRIPT_FUNCTIONS } from '../../../core/script/functions.js';
+import { highlight } from '../../../core/script/highlight.js';
+import { DEFAULT_SCRIPT_LIMITS } from '../../../core/script/limits.js';
 import { OPTION_NAMES } from '../../../core/script/options.js';
 import { STATEMENT_KEYWORDS } from '../../../core/script/token.js';
 import { problemIn, resultOf } from './support/run.js';

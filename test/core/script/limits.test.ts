@@ -1,7 +1,7 @@
 /** No script can stall or fill a node: length, depth, steps, memory, and what a turn may take. */
 
 import { describe, expect, it, test } from 'vitest';
-import { parseScript } from '../../../core/index.js';
+import { parseScript } from '../../../core/script/parser.js';
 import { problemIn, resultOf, runScript, valueOf } from './support/run.js';
 import { standard } from '../../support/tiers.js';
 

@@ -3,7 +3,9 @@
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
 import { nextToken } from '../../../core/script/lexer.js';
-import { describeProblem, parseScript, SCRIPT_KEYWORDS } from '../../../core/index.js';
+import { describeProblem } from '../../../core/index.js';
+import { parseScript } from '../../../core/script/parser.js';
+import { KEYWORDS as SCRIPT_KEYWORDS } from '../../../core/script/token.js';
 import { problemIn, resultOf, valueOf } from './support/run.js';
 import { runs } from '../../support/tiers.js';
 

@@ -1,16 +1,15 @@
 /** The cache of plans, and its bounds. */
 
 import { describe, expect, it, test } from 'vitest';
+import { monotonicMs } from '../../../core/index.js';
+import { mapForEach, mapSet } from '../../../core/collections/ordered-map.js';
 import {
   DEFAULT_PLAN_CACHE_LIMITS,
   emptyPlanCache,
   findPlan,
-  mapForEach,
-  mapSet,
-  monotonicMs,
   type PlanCache,
   type PlanCacheLimits,
-} from '../../../core/index.js';
+} from '../../../core/script/plan-cache.js';
 import { deepFreeze } from '../support/pure.js';
 
 const HASH = 'any';

@@ -1,7 +1,8 @@
 /** The behaviour of this language where Kahuna's is surprising or unclear, and its extensions. */
 
 import { describe, expect, it } from 'vitest';
-import { emptyPlanCache, findPlan, monotonicMs } from '../../../core/index.js';
+import { monotonicMs } from '../../../core/index.js';
+import { emptyPlanCache, findPlan } from '../../../core/script/plan-cache.js';
 import { emptyShelf } from './support/shelf.js';
 import { problemIn, resultOf, runScript, said, valueOf } from './support/run.js';
 

@@ -2,7 +2,8 @@
 
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
-import { complete, highlight } from '../../../core/index.js';
+import { complete } from '../../../core/script/complete.js';
+import { highlight } from '../../../core/script/highlight.js';
 import { runs } from '../../support/tiers.js';
 
 function coloured(source: string): readonly string[] {

@@ -3,7 +3,8 @@ import * as fc from 'fast-check';
 import protobufjs from 'protobufjs';
 import { expect, it } from 'vitest';
 
-import { decodeFrame, encodeFrame, nodeId, wallMs, ZERO_TIMESTAMP } from '../../../core/index.js';
+import { nodeId, wallMs, ZERO_TIMESTAMP } from '../../../core/index.js';
+import { decodeFrame, encodeFrame } from '../../../core/wire/messages/node-message.js';
 import type { KeyChange } from '../../../core/watches/change.js';
 import { BEGINNING } from '../../../core/watches/cursor.js';
 import type { RelayMessage } from '../../../core/watches/relay-messages.js';

@@ -21,8 +21,14 @@ import {
   NEVER_USED,
   replaceLeaves,
 } from '../../../core/collections/paged-map.js';
-import { forEachLeaf, loaded, packedLeaf, type LoadedLeaf } from '../../../core/collections/tree-node.js';
-import { forEachLeaf as releasedForEachLeaf, logIndex } from '../../../core/index.js';
+import {
+  forEachLeaf,
+  loaded,
+  packedLeaf,
+  type LoadedLeaf,
+  forEachUnpackedLeaf as releasedForEachLeaf,
+} from '../../../core/collections/tree-node.js';
+import { logIndex } from '../../../core/index.js';
 import type { KeyEntry, ValueReference } from '../../../core/operations/entries.js';
 import { forEachNotDead } from '../../../core/partition/dead/walk.js';
 import { EMPTY_PARTITION } from '../../../core/partition/partition.js';

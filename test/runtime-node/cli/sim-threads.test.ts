@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { againBySeed } from '../../../runtime-node/simulator/sweep/reproduce.js';
 import { loadSystem } from '../../../runtime-node/systems/load-system.js';
-import { beginSweep, mergeSweeps, type KeyValueScenario } from '../../../sim/index.js';
+import type { KeyValueScenario } from '../../../sim/index.js';
+import { beginSweep, mergeSweeps } from '../../../sim/sweep/report.js';
 
 describe('sim --threads', () => {
   it('gives threads to every scenario, also to those that a guide chooses', async () => {

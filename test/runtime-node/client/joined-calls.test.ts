@@ -6,7 +6,8 @@ import { text } from 'node:stream/consumers';
 import seedrandom from 'seedrandom';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { KeyValueCode, refusal } from '../../../core/index.js';
+import { KeyValueCode } from '../../../core/index.js';
+import { refusal } from '../../../core/operations/operation.js';
 import type {
   Connections,
   Outcome,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { partitionOfKey, partitionOfKeySpace } from '../../../core/index.js';
+import { partitionOfKey, partitionOfKeySpace } from '../../../core/keys/partition-of-key.js';
 import { createRoutes, type Routes } from '../../../runtime-node/client/routes.js';
 import { deadEndpoint, fakeNode, type SeenRequest, type FakeNode } from '../support/fake-node.js';
 import { clientOf, SET } from './support.js';

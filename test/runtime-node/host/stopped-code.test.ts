@@ -2,7 +2,8 @@
 
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
-import { entityKey, utf8Bytes } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { entityKey } from '../../../core/operations/entity-command.js';
 import { createTrust, PROCESS_TRUST } from '../../../runtime-node/host/supervisor.js';
 import { readRecording } from '../../../runtime-node/recorder/files.js';
 import {
@@ -12,7 +13,8 @@ import {
   startEmbedded,
   startReplicated,
 } from '../../../runtime-node/wavetank.js';
-import { buildTimeline, openRecording, type AnySystem } from '../../../sim/index.js';
+import { openRecording, type AnySystem } from '../../../sim/index.js';
+import { buildTimeline } from '../../../sim/store/defaults.js';
 import { executorInProcess } from '../../../runtime-node/host/effect-executor.js';
 import { loneServer } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';

@@ -4,7 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { SILENT_LOG, startMachineServer } from '../../../runtime-node/index.js';
+import { startMachineServer } from '../../../runtime-node/index.js';
+import { SILENT_LOG } from '../../../runtime-node/support/log.js';
 import {
   createMachine,
   createMachineClient,

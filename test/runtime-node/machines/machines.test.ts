@@ -1,17 +1,14 @@
 import { expect, it, onTestFinished } from 'vitest';
-import {
-  readRecording,
-  SILENT_LOG,
-  startMachineServer,
-  type RecordOptions,
-} from '../../../runtime-node/index.js';
+import { readRecording, startMachineServer, type RecordOptions } from '../../../runtime-node/index.js';
+import { SILENT_LOG } from '../../../runtime-node/support/log.js';
 import {
   createMachine,
   createMachineClient,
   defineSystem,
   type Actor,
 } from '../../../runtime-node/wavetank.js';
-import { buildTimeline, openRecording, type AnySystem } from '../../../sim/index.js';
+import { openRecording, type AnySystem } from '../../../sim/index.js';
+import { buildTimeline } from '../../../sim/store/defaults.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
 const store: Actor<Set<bigint>, never, bigint, Set<bigint>> = {

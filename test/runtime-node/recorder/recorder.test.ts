@@ -11,15 +11,14 @@ import { surplusOf } from '../../../runtime-node/recorder/earlier-runs.js';
 import { openRecorder, type Recorder } from '../../../runtime-node/recorder/recorder.js';
 import { createRing } from '../../../runtime-node/recorder/ring.js';
 import {
-  buildTimeline,
   defineSystem,
   openRecording,
   type AnySystem,
   type OpenedRecording,
   type RecordingFile,
   type RecordingOptions,
-  type Timeline,
 } from '../../../sim/index.js';
+import { buildTimeline, type Timeline } from '../../../sim/store/defaults.js';
 import { loneOptions, until } from '../support/lone-server.js';
 import { recordingLog, type RecordingLog } from '../support/recording-log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';

@@ -7,7 +7,7 @@ import { Level } from 'level';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { CLUSTER_VERSION_RECORD } from '../../../core/versions/cluster-version.js';
-import { decodeStored, encodeStored } from '../../../core/index.js';
+import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import { cachedFile } from '../../../runtime-node/storage/cached-file.js';
 import { openDamageList, MAX_DAMAGED_RECORDS } from '../../../runtime-node/storage/damage-list.js';
 import type { Database } from '../../../runtime-node/storage/database.js';

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { crc32, describeNode, nodeId, utf8Bytes, type NodeState } from '../../../core/index.js';
+import { nodeId } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { describeNode } from '../../../core/node/status.js';
+import { crc32 } from '../../../core/wal/checksum.js';
 import { readRecording, type ServerOptions, type ServerStatus } from '../../../runtime-node/index.js';
-import {
-  buildTimeline,
-  findCauses,
-  openRecording,
-  type OpenedRecording,
-  type RecordingFile,
-} from '../../../sim/index.js';
+import { openRecording, type OpenedRecording, type RecordingFile } from '../../../sim/index.js';
+import { buildTimeline } from '../../../sim/store/defaults.js';
+import { findCauses } from '../../../sim/trace/causes.js';
 import { ANY_PORT, loneServer, setCall } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { runs } from '../../support/tiers.js';

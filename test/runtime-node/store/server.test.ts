@@ -3,13 +3,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import {
-  askStatus,
-  createClient,
-  startServer,
-  StartRefused,
-  type Server,
-} from '../../../runtime-node/index.js';
+import { createClient, startServer, StartRefused, type Server } from '../../../runtime-node/index.js';
+import { askStatus } from '../../../runtime-node/client/status-client.js';
 import { loneOptions } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 

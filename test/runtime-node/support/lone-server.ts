@@ -3,8 +3,10 @@
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 
-import { revision, utf8Bytes, type ClientCall } from '../../../core/index.js';
-import { SILENT_LOG, startServer, type Server, type ServerOptions } from '../../../runtime-node/index.js';
+import { revision, type ClientCall } from '../../../core/index.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { startServer, type Server, type ServerOptions } from '../../../runtime-node/index.js';
+import { SILENT_LOG } from '../../../runtime-node/support/log.js';
 
 export const ANY_PORT = { host: '127.0.0.1', port: 0 };
 

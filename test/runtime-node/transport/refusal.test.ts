@@ -2,12 +2,8 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 
-import {
-  SILENT_LOG,
-  startMachineServer,
-  startServer,
-  type ServerOptions,
-} from '../../../runtime-node/index.js';
+import { startMachineServer, startServer, type ServerOptions } from '../../../runtime-node/index.js';
+import { SILENT_LOG } from '../../../runtime-node/support/log.js';
 import { createMachine, defineReplicated, defineSystem } from '../../../runtime-node/wavetank.js';
 import { freePorts } from '../../support/free-ports.js';
 import { temporaryFolder } from '../support/temporary-folder.js';

@@ -1,21 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { createMachine, type Actor } from '../../../core/index.js';
 import {
-  buildTimeline,
-  DEFAULT_SYSTEM_BOUND,
   defineSystem,
   explore,
-  formatTrace,
   linearizable,
   parseTrace,
-  recordWay,
-  subjectOf,
   systemModel,
   workloads,
   type AnySystem,
   type ExploreResult,
   type SystemBound,
 } from '../../../sim/index.js';
+import { DEFAULT_SYSTEM_BOUND, recordWay } from '../../../sim/explore/system-model.js';
+import { buildTimeline } from '../../../sim/store/defaults.js';
+import { subjectOf } from '../../../sim/system/plain-subject.js';
+import { formatTrace } from '../../../sim/trace/record.js';
 import { serverOf } from '../workload/server.js';
 
 type Message = { readonly to: 'one'; readonly type: string };

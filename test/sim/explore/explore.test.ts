@@ -1,13 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  alwaysHolds,
-  eventuallyHolds,
-  explore,
-  put,
-  sometimesHolds,
-  type StateModel,
-} from '../../../sim/index.js';
+import { explore, type StateModel } from '../../../sim/index.js';
+import { put } from '../../../sim/explore/fingerprint.js';
+import { alwaysHolds, eventuallyHolds, sometimesHolds } from '../../../sim/explore/model.js';
 
 /** States are numbers; an edge is an action that names where it leads. */
 function graphModel(

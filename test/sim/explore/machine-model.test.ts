@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { explore, follow, startAfter, type Observer, type StateModel } from '../../../sim/index.js';
+import { explore, type StateModel } from '../../../sim/index.js';
+import { follow, startAfter } from '../../../sim/explore/schedule.js';
+import type { Observer } from '../../../sim/world/state.js';
 import { ballotModel, type BallotMessage, type BallotModel, type BallotState } from './support/ballot.js';
 
 const BOUNDS = { timers: { timer: 2 }, crashes: 1 };

@@ -1,15 +1,9 @@
 import { expect, it } from 'vitest';
-import {
-  buildTimeline,
-  DEFAULT_SYSTEM_BOUND,
-  explore,
-  formatTrace,
-  parseTrace,
-  recordWay,
-  subjectOf,
-  systemModel,
-  withProperties,
-} from '../../../sim/index.js';
+import { explore, parseTrace, systemModel, withProperties } from '../../../sim/index.js';
+import { DEFAULT_SYSTEM_BOUND, recordWay } from '../../../sim/explore/system-model.js';
+import { buildTimeline } from '../../../sim/store/defaults.js';
+import { subjectOf } from '../../../sim/system/plain-subject.js';
+import { formatTrace } from '../../../sim/trace/record.js';
 import { chatterSystem } from '../support/chatter.js';
 
 const bound = { ...DEFAULT_SYSTEM_BOUND, nodes: 2 };

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { explore, twoPhaseCommit, type StateModel } from '../../../sim/index.js';
+import { explore, type StateModel } from '../../../sim/index.js';
+import { twoPhaseCommit } from '../../../sim/store/models/two-phase-commit.js';
 
 describe('two-phase commit has exactly as many states as Lamport says', () => {
   it.each([

@@ -1,6 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
-  emptyOrderedMap,
   monotonicMs,
   writeNumber,
   type Boot,
@@ -8,6 +7,7 @@ import {
   type HostEvent,
   type Machine,
 } from '../../../core/index.js';
+import { emptyOrderedMap } from '../../../core/collections/ordered-map.js';
 import { FILE_DAMAGES } from '../../../sim/scenario/fault.js';
 import type { Fault } from '../../../sim/scenario/scenario.js';
 import { endFaults } from '../../../sim/faults/calm.js';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { parseScenario, runSystem, scenarioOf, systemsOf, type Scenario } from '../../../sim/index.js';
+import { parseScenario, runSystem, scenarioOf, type Scenario } from '../../../sim/index.js';
+import { systemsOf } from '../../../sim/system/rules.js';
 import type { FaultOf } from '../../../sim/scenario/fault.js';
 import { kindOf } from '../../../sim/scenario/fault-kinds.js';
 import { OF_NODES } from '../../../sim/scenario/wording.js';

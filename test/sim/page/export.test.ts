@@ -4,13 +4,13 @@ import { STORE_VIEWS } from '../../../sim/page/store-views.js';
 import type { Actor } from '../../../core/index.js';
 import { exportedRun, pageWith } from '../../../runtime-node/page/exported-page.js';
 import { decodeText } from '../../../runtime-node/support/decode-text.js';
-import { formatTrace, recordSystem, type AnySystem } from '../../../sim/index.js';
+import { recordSystem, type AnySystem } from '../../../sim/index.js';
+import { formatTrace, type TraceLine } from '../../../sim/trace/record.js';
 import { exportRun } from '../../../sim/page/export/export-run.js';
 import { MAX_EXPORTED_EVENTS } from '../../../sim/page/export/format.js';
 import { createPool, readPool } from '../../../sim/page/export/value-pool.js';
 import { openFiles } from '../../../sim/page/open-file.js';
 import { unfold } from '../../../sim/system/plain-subject.js';
-import type { TraceLine } from '../../../sim/trace/record.js';
 import { quiet, systemOf, type Note } from '../story/systems.js';
 import { fileOf, view } from './viewing.js';
 

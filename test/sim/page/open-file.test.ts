@@ -2,13 +2,10 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { modelNamed } from '../../../sim/store/models/named-models.js';
-import {
-  DEFAULT_NODE_BOUND,
-  DEFAULT_RAFT_BOUND,
-  DEFAULT_TRANSACTION_BOUND,
-  formatTrace,
-  traceOf as exploredTrace,
-} from '../../../sim/index.js';
+import { DEFAULT_NODE_BOUND, traceOf as exploredTrace } from '../../../sim/store/models/node-model.js';
+import { DEFAULT_RAFT_BOUND } from '../../../sim/store/models/raft/raft-model.js';
+import { DEFAULT_TRANSACTION_BOUND } from '../../../sim/store/models/transactions/model.js';
+import { formatTrace } from '../../../sim/trace/record.js';
 import { fileOf, staleRead, traceOf, view } from './viewing.js';
 import { runs } from '../../support/tiers.js';
 

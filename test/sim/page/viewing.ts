@@ -1,6 +1,8 @@
 import { STORE_VIEWS } from '../../../sim/page/store-views.js';
 import { decodeText } from '../../../runtime-node/support/decode-text.js';
-import { formatTrace, recordRun, type AnySystem, type KeyValueScenario } from '../../../sim/index.js';
+import type { AnySystem, KeyValueScenario } from '../../../sim/index.js';
+import { recordRun } from '../../../sim/store/system.js';
+import { formatTrace } from '../../../sim/trace/record.js';
 import type { Intent } from '../../../sim/page/actions.js';
 import { openSession } from '../../../sim/page/open-session.js';
 import type { Frame, Position, RunFrame, Source } from '../../../sim/page/protocol.js';

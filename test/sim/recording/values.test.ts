@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { fifoFrom } from '../../../core/index.js';
+import { fifoFrom } from '../../../core/collections/fifo.js';
 import { firstDifference } from '../../../sim/recording/first-difference.js';
 import { readValues } from '../../../sim/recording/value-reader.js';
 import { Tag, valueBytes } from '../../../sim/recording/value-writer.js';

@@ -3,17 +3,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { breakView, checkView } from '../../../runtime-node/cli/sim/replay-views.js';
-import {
-  buildTimeline,
-  chooseProfile,
-  debugCommand,
-  formatTrace,
-  openSession,
-  parseCondition,
-  parseTrace,
-  recordSystem,
-  subjectOf,
-} from '../../../sim/index.js';
+import { parseTrace, recordSystem } from '../../../sim/index.js';
+import { buildTimeline } from '../../../sim/store/defaults.js';
+import { chooseProfile } from '../../../sim/system/choose-profile.js';
+import { subjectOf } from '../../../sim/system/plain-subject.js';
+import { parseCondition } from '../../../sim/trace/condition/condition.js';
+import { command as debugCommand } from '../../../sim/trace/debugger.js';
+import { openSession } from '../../../sim/trace/debugger/session.js';
+import { formatTrace } from '../../../sim/trace/record.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 
 const zeros = () => Array.from({ length: 9 }, () => 0);

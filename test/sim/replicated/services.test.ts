@@ -5,12 +5,12 @@ import { expect, it } from 'vitest';
 import { defineEffect } from '../../../core/machine/effect.js';
 import type { Result } from '../../../core/machine/target.js';
 import { codeIn } from '../../../core/replicated/carried.js';
-import { chooseProfile, runSystem, shrinkRun, type AnySystem } from '../../../sim/index.js';
+import { runSystem, shrinkRun, type AnySystem } from '../../../sim/index.js';
+import { chooseProfile, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import { AgendaCheck } from '../../../sim/replicated/agenda-check.js';
 import { defineReplicated, replicatedSystem } from '../../../sim/replicated/define.js';
 import type { TestedCode } from '../../../sim/replicated/definition.js';
 import { applyAlone } from '../../../sim/replicated/script.js';
-import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import { defined } from '../../support/defined.js';
 import { runs } from '../../support/tiers.js';
 

@@ -1,13 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  parseScenario,
-  runSystem,
-  shrinkRun,
-  systemsOf,
-  type AnySystem,
-  type Scenario,
-} from '../../../sim/index.js';
+import { parseScenario, runSystem, shrinkRun, type AnySystem, type Scenario } from '../../../sim/index.js';
+import { systemsOf } from '../../../sim/system/rules.js';
 import { createBudget } from '../../../sim/shrink/budget.js';
 import { recordSteps } from '../../../sim/shrink/schedule/record.js';
 import { withRequestNumbersFor } from '../../../sim/shrink/schedule/search.js';

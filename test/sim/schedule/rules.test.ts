@@ -4,10 +4,10 @@ import {
   parseScenario,
   runSystem,
   systemModel,
-  systemsOf,
   type AnySystem,
   type Scenario,
 } from '../../../sim/index.js';
+import { systemsOf } from '../../../sim/system/rules.js';
 import type { ScheduledStep } from '../../../sim/scenario/schedule.js';
 import { findSuspects } from '../../../sim/why/suspects.js';
 import { defined } from '../../support/defined.js';

@@ -5,22 +5,21 @@ import { defineExercise } from '../../../runtime-node/exercises/define.js';
 import { limitedSystem } from '../../../runtime-node/exercises/stage.js';
 import { HeldMessages, MAX_HELD } from '../../../sim/faults/held-messages.js';
 import {
-  chooseProfile,
   chooseVariant,
   parseScenario,
   replicatedLog,
   runSystem,
   shrinkRun,
-  systemsOf,
   workloads,
   type AnySystem,
   type Assumptions,
   type Scenario,
 } from '../../../sim/index.js';
+import { chooseProfile, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
+import { systemsOf } from '../../../sim/system/rules.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { hasChain, type Fault, type FaultChain } from '../../../sim/scenario/fault.js';
 import { quietSquall } from '../../../sim/scenario/timed-rules.js';
-import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import { defined } from '../../support/defined.js';
 import { ECHO, observing, PINGS, quiet, seeds, systemOf, TELLER, type Rest } from './small-systems.js';
 

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import {
-  failureOfSeed,
   linearizable,
   runSystem,
   type AnySystem,
@@ -8,6 +7,7 @@ import {
   type Operation,
   type Scenario,
 } from '../../../sim/index.js';
+import { failureOfSeed } from '../../../sim/sweep/report.js';
 import { ECHO, observing, PINGS, quiet, seeds, systemOf, type AnyActor, type Rest } from './small-systems.js';
 
 const RESTART: Fault = { type: 'Crash', atMs: 500, untilMs: 510, target: { node: 2 } };

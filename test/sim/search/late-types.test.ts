@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { parseScenario, runSystem, systemsOf, type Scenario } from '../../../sim/index.js';
+import { parseScenario, runSystem, type Scenario } from '../../../sim/index.js';
+import { systemsOf } from '../../../sim/system/rules.js';
 import type { LateTypes } from '../../../sim/scenario/fault.js';
 import { quietSquall } from '../../../sim/scenario/timed-rules.js';
 import { observing, quiet, systemOf } from './small-systems.js';

@@ -1,13 +1,8 @@
 /** Small systems of one actor, for tests of the search. */
 
 import { createMachine, type Actor } from '../../../core/index.js';
-import {
-  defineSystem,
-  type AnySystem,
-  type Definition,
-  type Observer,
-  type Scenario,
-} from '../../../sim/index.js';
+import { defineSystem, type AnySystem, type Definition, type Scenario } from '../../../sim/index.js';
+import type { Observer } from '../../../sim/world/state.js';
 import { withoutFaults } from '../../../sim/system/run.js';
 
 /* eslint-disable @typescript-eslint/no-explicit-any -- each test has its own states and messages */

@@ -1,12 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  chooseProfile,
-  parseScenario,
-  runSystem,
-  systemsOf,
-  type Assumptions,
-  type Fault,
-} from '../../../sim/index.js';
+import { parseScenario, runSystem, type Assumptions, type Fault } from '../../../sim/index.js';
+import { chooseProfile } from '../../../sim/system/choose-profile.js';
+import { systemsOf } from '../../../sim/system/rules.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import { drawLogarithmic, streamOf } from '../../../sim/world/chance.js';
 import { ECHO, observing, PINGS, quiet, seeds, systemOf, TELLER } from './small-systems.js';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { createNode, radixForEach, type NodeMachine, type NodeOptions } from '../../../core/index.js';
+import { createNode, type NodeMachine, type NodeOptions } from '../../../core/index.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
 import {
-  decisions,
   fault,
   faultSchedule,
   networkConditions,
@@ -11,16 +11,11 @@ import {
   workload,
   type Cluster,
 } from '../../../sim/arbitraries/index.js';
+import { decisions } from '../../../sim/arbitraries/scenario.js';
 import { PROGRAM_FAULTS } from '../../../sim/scenario/fault.js';
 import { FAULT_KINDS } from '../../../sim/scenario/fault-shapes.js';
-import {
-  describeProblem,
-  parseScenario,
-  run,
-  runSystem,
-  type Fault,
-  type KeyValueScenario,
-} from '../../../sim/index.js';
+import { parseScenario, run, runSystem, type Fault, type KeyValueScenario } from '../../../sim/index.js';
+import { describeProblem } from '../../../sim/scenario/shape.js';
 import { chatterSystem } from '../support/chatter.js';
 import { runs } from '../../support/tiers.js';
 

@@ -4,7 +4,8 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { createNode, decodeNodeMessage, encodeNodeMessage, type NodeMachine } from '../../../core/index.js';
+import { createNode, type NodeMachine } from '../../../core/index.js';
+import { decodeNodeMessage, encodeNodeMessage } from '../../../core/wire/messages/node-message.js';
 import { run, scenarioOf, type Report } from '../../../sim/index.js';
 
 function throughBytes(machine: NodeMachine): NodeMachine {

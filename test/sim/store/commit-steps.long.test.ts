@@ -6,8 +6,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import type { NodeAnswer, NodeMessage, NodeRequest, NodeState, Stored } from '../../../core/index.js';
-import { run, scenarioOf, type KeyValueScenario, type Observer } from '../../../sim/index.js';
+import type { NodeAnswer, NodeRequest } from '../../../core/index.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import type { NodeMessage } from '../../../core/messages/node-message.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { run, scenarioOf, type KeyValueScenario } from '../../../sim/index.js';
+import type { Observer } from '../../../sim/world/state.js';
 
 const DOWN_MS = 1_500;
 /** The time after the last commit request by which every decided transaction is settled. */

@@ -1,15 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  EMPTY_PARTITION,
-  emptyOrderedMap,
-  logIndex,
-  mapSet,
-  nodeId,
-  wallMs,
-  type HoldEntry,
-  type Retention,
-  type Timestamp,
-} from '../../../core/index.js';
+import { EMPTY_PARTITION, logIndex, nodeId, wallMs, type Timestamp } from '../../../core/index.js';
+import { emptyOrderedMap, mapSet } from '../../../core/collections/ordered-map.js';
+import type { HoldEntry, Retention } from '../../../core/partition/mvcc/retention.js';
 import { hashContents } from '../../../sim/store/contents-hash.js';
 
 const at = (wall: number): Timestamp => ({ node: nodeId(1), wall: wallMs(wall), counter: 0 });

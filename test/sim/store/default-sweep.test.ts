@@ -1,12 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  parseScenario,
-  profileNames,
-  profileOfSeed,
-  run,
-  scenarioOf,
-  type KeyValueScenario,
-} from '../../../sim/index.js';
+import { parseScenario, run, scenarioOf, type KeyValueScenario } from '../../../sim/index.js';
+import { profileOfSeed } from '../../../sim/store/profiles/default-sweep.js';
+import { profileNames } from '../../../sim/store/profiles/services.js';
 import { changesMembers, destroyed } from '../../../sim/scenario/fault.js';
 import { rulesIn } from '../../../sim/scenario/timed-rules.js';
 import { withThreads } from '../../../sim/store/threads/scenarios.js';

@@ -1,7 +1,8 @@
 /** The rule that locks end with their transactions, on scripts of which most fail. */
 
 import { describe, expect, it } from 'vitest';
-import { createNode, type NodeEffect, type NodeMachine } from '../../../core/index.js';
+import { createNode, type NodeMachine } from '../../../core/index.js';
+import type { NodeEffect } from '../../../core/node/host.js';
 import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
 import { run } from '../../../sim/store/system.js';
 

@@ -1,7 +1,9 @@
 /** The sets of voters that the simulated operator assumes. It stops a node for good only if the others are a majority of each. */
 
 import { describe, expect, it } from 'vitest';
-import { emptyRadixArray, groupId, logIndex, nodeId, radixSet, type NodeState } from '../../../core/index.js';
+import { groupId, logIndex, nodeId } from '../../../core/index.js';
+import { emptyRadixArray, radixSet } from '../../../core/collections/radix-array.js';
+import type { NodeState } from '../../../core/node/state.js';
 import { simpleConfiguration } from '../../../core/raft/configuration.js';
 import type { Raft } from '../../../sim/store/check/raft/group-history.js';
 import { watchMembers } from '../../../sim/store/members.js';

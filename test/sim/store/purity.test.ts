@@ -1,6 +1,7 @@
 import { runInContext } from 'node:vm';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { createNode, mixBytes, type NodeMachine } from '../../../core/index.js';
+import { createNode, type NodeMachine } from '../../../core/index.js';
+import { mixBytes } from '../../../core/data/digest.js';
 import { run, stormScenario, type Report } from '../../../sim/index.js';
 import { createBareRealm, loadSim } from '../support/bare-realm.js';
 import { bundleSim } from '../support/bundle.js';

@@ -1,12 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  hashValue,
-  PropertyBroken,
-  run,
-  stormScenario,
-  type KeyValueScenario,
-  type NodeObserver,
-} from '../../../sim/index.js';
+import { PropertyBroken, run, stormScenario, type KeyValueScenario } from '../../../sim/index.js';
+import type { NodeObserver } from '../../../sim/store/check/node-observer.js';
+import { hashValue } from '../../../sim/trace/state-hash.js';
 import { long } from '../../support/tiers.js';
 
 const STORM = stormScenario(3);

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { emptyRadixArray, nodeId, radixSet, type GroupState, type NodeState } from '../../../core/index.js';
+import { nodeId } from '../../../core/index.js';
+import { emptyRadixArray, radixSet } from '../../../core/collections/radix-array.js';
+import type { GroupState, NodeState } from '../../../core/node/state.js';
 import type { Raft } from '../../../sim/store/check/raft/group-history.js';
 import { isLed } from '../../../sim/store/replicas.js';
 import { leader, raft } from './check/support/states.js';

@@ -1,7 +1,10 @@
 /** Wraps a machine so that every step has to prove that it is pure. */
 
-import { mixBytes, type Boot, type NodeMachine, type NodeState, type Stored } from '../../../core/index.js';
-import { hashValue } from '../../../sim/index.js';
+import type { Boot, NodeMachine } from '../../../core/index.js';
+import { mixBytes } from '../../../core/data/digest.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { hashValue } from '../../../sim/trace/state-hash.js';
 import { deepFreeze } from '../../core/support/pure.js';
 
 type Turn = Parameters<NodeMachine['step']>[1];

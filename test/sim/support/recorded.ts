@@ -1,6 +1,8 @@
 /** Traces that tests look into: a short storm, recorded once, and its timeline. */
 
-import { formatTrace, parseTrace, recordRun, stormScenario, type Trace } from '../../../sim/index.js';
+import { parseTrace, stormScenario, type Trace } from '../../../sim/index.js';
+import { recordRun } from '../../../sim/store/system.js';
+import { formatTrace } from '../../../sim/trace/record.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 
 /** A storm of this seed, cut short: some ten virtual seconds, and about a thousand lines. */

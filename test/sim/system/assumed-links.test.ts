@@ -11,11 +11,11 @@ import {
   runSystem,
   shrinkRun,
   systemModel,
-  systemsOf,
   type AnySystem,
   type Assumptions,
   type Scenario,
 } from '../../../sim/index.js';
+import { systemsOf } from '../../../sim/system/rules.js';
 import type { ScheduledStep } from '../../../sim/scenario/schedule.js';
 import { defined } from '../../support/defined.js';
 import { observing, quiet, seeds } from '../search/small-systems.js';

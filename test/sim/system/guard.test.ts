@@ -1,13 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import {
-  COLD_PREFIX,
-  monotonicMs,
-  nodeId,
-  writeNumber,
-  type HostEffect,
-  type Machine,
-} from '../../../core/index.js';
+import { monotonicMs, nodeId, writeNumber, type HostEffect, type Machine } from '../../../core/index.js';
+import { COLD_PREFIX } from '../../../core/machine/machine.js';
 import { defineSystem, runSystem, type Definition, type Report } from '../../../sim/index.js';
 
 type State = Readonly<Record<string, unknown>>;

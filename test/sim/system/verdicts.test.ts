@@ -1,14 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { monotonicMs, type HostEffect, type Machine } from '../../../core/index.js';
-import {
-  beginSweep,
-  createTally,
-  defineSystem,
-  runSystem,
-  verdictOf,
-  type Report,
-  type System,
-} from '../../../sim/index.js';
+import { defineSystem, runSystem, type Report, type System } from '../../../sim/index.js';
+import { beginSweep, createTally } from '../../../sim/sweep/report.js';
+import { verdictOf } from '../../../sim/sweep/verdict.js';
 
 interface State {
   readonly leads: boolean;

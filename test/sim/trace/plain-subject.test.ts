@@ -1,18 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  buildTimeline,
-  chooseProfile,
-  debugCommand,
-  formatTrace,
-  openSession,
-  parseTrace,
-  recordSystem,
-  runSystem,
-  subjectOf,
-  tellFailure,
-  toSpaceTime,
-  type Timeline,
-} from '../../../sim/index.js';
+import { parseTrace, recordSystem, runSystem } from '../../../sim/index.js';
+import { buildTimeline, type Timeline } from '../../../sim/store/defaults.js';
+import { tellFailure } from '../../../sim/story/failure.js';
+import { chooseProfile } from '../../../sim/system/choose-profile.js';
+import { subjectOf } from '../../../sim/system/plain-subject.js';
+import { command as debugCommand } from '../../../sim/trace/debugger.js';
+import { openSession } from '../../../sim/trace/debugger/session.js';
+import { toSpaceTime } from '../../../sim/trace/export/space-time.js';
+import { formatTrace } from '../../../sim/trace/record.js';
 import { chatterSystem, type State } from '../support/chatter.js';
 
 const system = chatterSystem(9n);

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import { describeProbability, failureProbability, recordSystem, type Fault } from '../../../sim/index.js';
-import { describeSuspects } from '../../../sim/why/describe.js';
+import { recordSystem, type Fault } from '../../../sim/index.js';
+import { describeProbability, describeSuspects } from '../../../sim/why/describe.js';
+import { failureProbability } from '../../../sim/why/probability.js';
 import { findSuspects } from '../../../sim/why/suspects.js';
 import { quiet, systemOf } from '../story/systems.js';
 

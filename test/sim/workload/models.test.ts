@@ -3,11 +3,11 @@ import {
   checkLinearizable,
   drawBelow,
   registerModel,
-  streamOf,
   type Operation,
   type RegisterInput,
   type RegisterOutput,
 } from '../../../sim/index.js';
+import { streamOf } from '../../../sim/world/chance.js';
 import {
   emptyData,
   NAMES,

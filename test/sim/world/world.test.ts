@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import {
-  ImpossibleState,
   monotonicMs,
   nodeId,
   writeNumber,
@@ -8,6 +7,7 @@ import {
   type HostEvent,
   type Machine,
 } from '../../../core/index.js';
+import { ImpossibleState } from '../../../core/machine/assert.js';
 import { crashNode } from '../../../sim/world/crashes.js';
 import { pauseNode } from '../../../sim/world/turns.js';
 import { PropertyBroken, type Observer, type World, type WorldSettings } from '../../../sim/world/state.js';

@@ -8,13 +8,13 @@ import {
   DEFAULT_NODE_OPTIONS,
   monotonicMs,
   nodeId,
-  radixGet,
   revision,
   SetFlag,
   wallMs,
   type NodeEvent,
-  type NodeState,
 } from '../../../core/index.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeState } from '../../../core/node/state.js';
 import { tuneV8ForServer } from '../../../runtime-node/cli/cluster/engine.js';
 import { openChannel } from '../../../runtime-node/store/threads/channel.js';
 import { median, percentile, type Section } from './table.js';

@@ -1,6 +1,6 @@
 /** The loads for which work is counted, on real nodes (`counts.ts`) and on simulated ones (`simulated-counts.ts`). */
 
-import { partitionOfKey } from '../../../core/index.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { VALUE, type Question } from './service-task.js';
 
 export const PARTITIONS = 8;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { DEFAULT_TUNING } from '../../../core/index.js';
+import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
 import { COUNTED_ROWS, KEYS, questionOf, rowNamed, type CountedRow } from './counted-rows.js';
 import { openGrpcWire } from './grpc-wire.js';
 import type { Wire } from './service-task.js';

@@ -2,7 +2,8 @@
 
 import { Client, credentials } from '@grpc/grpc-js';
 
-import { finish, KeyValueCode } from '../../../core/index.js';
+import { KeyValueCode } from '../../../core/index.js';
+import { finish } from '../../../core/data/digest.js';
 import { createClient } from '../../../runtime-node/client/index.js';
 import { openGrpcWire, openKeyStream, type Message } from './grpc-wire.js';
 import { forEachNumber, MEMORY_MB, peakMegabytes, PORT, withLoneNode } from './lone-node.js';

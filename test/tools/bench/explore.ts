@@ -1,13 +1,8 @@
 /** Distinct states a second of the explorer: on a model of integers, and on the real Raft code with every check on. */
 
-import {
-  DEFAULT_RAFT_BOUND,
-  explore,
-  raftModel,
-  twoPhaseCommit,
-  type RaftBound,
-  type StateModel,
-} from '../../../sim/index.js';
+import { explore, type StateModel } from '../../../sim/index.js';
+import { DEFAULT_RAFT_BOUND, raftModel, type RaftBound } from '../../../sim/store/models/raft/raft-model.js';
+import { twoPhaseCommit } from '../../../sim/store/models/two-phase-commit.js';
 import { median, type Section } from './table.js';
 
 const REPETITIONS = 3;

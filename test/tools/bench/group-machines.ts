@@ -10,15 +10,15 @@ import {
   DEFAULT_NODE_OPTIONS,
   monotonicMs,
   nodeId,
-  radixForEach,
   revision,
   SetFlag,
   wallMs,
-  type NodeEffect,
   type NodeEvent,
   type NodeMachine,
-  type NodeState,
 } from '../../../core/index.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import type { NodeEffect } from '../../../core/node/host.js';
+import type { NodeState } from '../../../core/node/state.js';
 import { median } from './table.js';
 
 const IDS = [1, 2, 3];

@@ -4,26 +4,32 @@
  */
 
 import {
-  unconditional,
   checkLinearizable,
-  checkLocks,
-  checkSequences,
   judgeHistory,
-  keyValueModel,
   registerModel,
-  textModel,
-  textModelFor,
-  type KeyValueInput,
-  type KeyValueOutput,
-  type KeyValueState,
   type RegisterInput,
   type RegisterOutput,
   type RegisterState,
+} from '../../../sim/index.js';
+import {
+  unconditional,
+  keyValueModel,
+  type KeyValueState,
+  answer,
+} from '../../../sim/check/linearizability/key-value-model.js';
+import type {
+  KeyValueInput,
+  KeyValueOutput,
+} from '../../../sim/check/linearizability/key-value-operations.js';
+import {
+  textModel,
+  textModelFor,
   type TextInput,
   type TextOutput,
   type TextState,
-} from '../../../sim/index.js';
-import { answer } from '../../../sim/check/linearizability/key-value-model.js';
+} from '../../../sim/check/linearizability/text-model.js';
+import { checkLocks } from '../../../sim/check/locks/check.js';
+import { checkSequences } from '../../../sim/check/sequences/check.js';
 import { classicLog, recordHonest, recordLocks, recordSequences, type Recorder } from './recorded.js';
 import { median, type Section } from './table.js';
 

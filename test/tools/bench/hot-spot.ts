@@ -8,7 +8,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PlacementReport } from '../../../runtime-node/protocol/placement-report.js';
-import { drawBelow, streamOf } from '../../../sim/index.js';
+import { drawBelow } from '../../../sim/index.js';
+import { streamOf } from '../../../sim/world/chance.js';
 import { joinCluster } from '../../integration/join.js';
 import { canLimitCpu, startCpuQuota, type CpuQuota } from './cpu-quota.js';
 import { CYCLE_MS, describeFaults, startFaults, type Faults } from './fault-cycle.js';

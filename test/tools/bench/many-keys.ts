@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
 
-import { finish, KeyValueCode } from '../../../core/index.js';
+import { KeyValueCode } from '../../../core/index.js';
+import { finish } from '../../../core/data/digest.js';
 import { openKeyStream, type Message } from './grpc-wire.js';
 import { kill, MEMORY_MB, peakMegabytes, PORT, start } from './lone-node.js';
 import type { Section } from './table.js';

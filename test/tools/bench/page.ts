@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
-import { formatTrace, recordRun, stormScenario } from '../../../sim/index.js';
+import { stormScenario } from '../../../sim/index.js';
+import { recordRun } from '../../../sim/store/system.js';
+import { formatTrace } from '../../../sim/trace/record.js';
 import { choose, launch, PAGE_URL, settled, visit } from '../../browser/driving.js';
 import { median, type Section } from './table.js';
 

@@ -8,20 +8,20 @@
 import {
   createNode,
   DEFAULT_NODE_OPTIONS,
-  encodeCommand,
   groupId,
   logIndex,
   monotonicMs,
   nodeId,
-  radixGet,
   revision,
   term,
   wallMs,
   ZERO_TIMESTAMP,
-  type GroupState,
   type NodeEvent,
   type RequestId,
 } from '../../../core/index.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { GroupState } from '../../../core/node/state.js';
+import { encodeCommand } from '../../../core/wire/operations/command.js';
 import type { PartitionRecord, RangeDescriptor } from '../../../core/placement/map-records.js';
 import {
   changeOf,

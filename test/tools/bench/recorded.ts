@@ -1,6 +1,8 @@
 /** Histories of a system that does what it should, for the bench of the checkers; drawn by chance, the same each time. */
 
-import type { LockOperation, Operation, SequenceOperation } from '../../../sim/index.js';
+import type { Operation } from '../../../sim/index.js';
+import type { LockOperation } from '../../../sim/check/locks/history.js';
+import type { SequenceOperation } from '../../../sim/check/sequences/history.js';
 import { drawBelow, streamOf } from '../../../sim/world/chance.js';
 
 export type Draw = (below: number) => number;

@@ -1,12 +1,7 @@
 /** Fills a folder, or starts a node from one that was filled, and prints the cost as JSON; for `restart.ts`. */
 
-import {
-  KeyValueCode,
-  radixForEach,
-  revision,
-  type ClientAnswer,
-  type ClientCall,
-} from '../../../core/index.js';
+import { KeyValueCode, revision, type ClientAnswer, type ClientCall } from '../../../core/index.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { Filled, Restarted } from './restart.js';
 import { openNodeOn, type BenchNode } from './restart-node.js';
 

@@ -1,17 +1,15 @@
 /** A node on LevelDB without a network, for the bench of restarts. */
 
-import { fileKindOf } from '../../../core/actors/background-writer/journal.js';
+import { fileKindOf, isStateKey } from '../../../core/actors/background-writer/journal.js';
 import {
   createNode,
-  decodeStored,
   DEFAULT_NODE_OPTIONS,
-  encodeStored,
-  isStateKey,
   nodeId,
   type ClientAnswer,
   type ClientCall,
-  type NodeState,
 } from '../../../core/index.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import { startHost } from '../../../runtime-node/host/host.js';
 import { openStorage } from '../../../runtime-node/storage/open.js';
 import { SILENT_LOG } from '../../../runtime-node/support/log.js';

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 
-import { finish } from '../../../core/index.js';
+import { finish } from '../../../core/data/digest.js';
 import { createClient } from '../../../runtime-node/client/index.js';
 import { openGrpcWire } from './grpc-wire.js';
 import { forEachNumber, peakMegabytes, PORT, runCommand, withLoneNode } from './lone-node.js';

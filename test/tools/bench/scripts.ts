@@ -8,9 +8,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import {
-  DEFAULT_SCRIPT_LIMITS,
-  emptyPlanCache,
-  findPlan,
   monotonicMs,
   prepareScript,
   ScriptCode,
@@ -19,8 +16,10 @@ import {
   wallMs,
   type ScriptAnswer,
   type ScriptEffect,
-  type ScriptPlan,
 } from '../../../core/index.js';
+import { DEFAULT_SCRIPT_LIMITS } from '../../../core/script/limits.js';
+import { emptyPlanCache, findPlan } from '../../../core/script/plan-cache.js';
+import type { Plan as ScriptPlan } from '../../../core/script/plan.js';
 import { median, type Section } from './table.js';
 
 const REPETITIONS = 5;

@@ -2,7 +2,9 @@
 
 import { fileURLToPath } from 'node:url';
 import { loadSystem } from '../../../runtime-node/systems/load-system.js';
-import { chooseProfile, chooseVariant, createGuide, runSystem, type AnySystem } from '../../../sim/index.js';
+import { chooseVariant, runSystem, type AnySystem } from '../../../sim/index.js';
+import { createGuide } from '../../../sim/sweep/guide.js';
+import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { MIX } from '../../../sim/system/storms.js';
 import { PLANTED_BUGS } from '../planted/bugs.js';
 import { fewestFailing } from '../planted/recorded.js';

@@ -5,7 +5,8 @@
 
 import { fileURLToPath } from 'node:url';
 
-import { run, stormScenario, type KeyValueScenario, type SweepReport } from '../../../sim/index.js';
+import { run, stormScenario, type KeyValueScenario } from '../../../sim/index.js';
+import type { SweepReport } from '../../../sim/sweep/report.js';
 import { median, type Section } from './table.js';
 import { timeNode } from './time-node.js';
 

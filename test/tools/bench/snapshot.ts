@@ -7,17 +7,16 @@
 import {
   createNode,
   DEFAULT_NODE_OPTIONS,
-  encodeStored,
   monotonicMs,
   nodeId,
-  radixGet,
   revision,
   wallMs,
-  type GroupState,
-  type NodeEffect,
   type NodeEvent,
-  type NodeState,
 } from '../../../core/index.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeEffect } from '../../../core/node/host.js';
+import type { GroupState, NodeState } from '../../../core/node/state.js';
+import { encodeStored } from '../../../core/wire/records/stored.js';
 import { encodeChunk, FIRST_CHUNK } from '../../../core/wire/records/snapshot-chunk.js';
 import type { Section } from './table.js';
 

@@ -8,7 +8,6 @@
 import {
   createNode,
   DEFAULT_NODE_OPTIONS,
-  encodeCommand,
   groupId,
   logIndex,
   monotonicMs,
@@ -20,9 +19,10 @@ import {
   type Entry,
   type NodeEvent,
   type NodeMachine,
-  type NodeState,
   type RequestId,
 } from '../../../core/index.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { encodeCommand } from '../../../core/wire/operations/command.js';
 import { median, type Section } from './table.js';
 
 const LOG_LENGTHS = [1, 100, 10_000];

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
-import { partitionOfKey } from '../../../core/index.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import type { RoutingMap } from '../../../runtime-node/store/service/routing.js';
 import { startFlags } from '../../../runtime-node/cli/cluster/engine.js';
 import { freePorts } from '../../support/free-ports.js';

@@ -7,7 +7,8 @@
 
 import { Client, credentials } from '@grpc/grpc-js';
 
-import { finish, KeyValueCode } from '../../../core/index.js';
+import { KeyValueCode } from '../../../core/index.js';
+import { finish } from '../../../core/data/digest.js';
 import { FRAME_NUMBERS } from '../../../core/watches/frames.js';
 import { createClient, type Watch } from '../../../runtime-node/client/index.js';
 import { loadSchema } from '../../../runtime-node/store/grpc/schema.js';

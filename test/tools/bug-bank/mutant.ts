@@ -21,7 +21,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'rolldown/utils';
 import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
 import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/simulator/sweep/engine.js';
-import { ALL_PROFILES, scenarioOf, type RaftBound } from '../../../sim/index.js';
+import { scenarioOf } from '../../../sim/index.js';
+import type { RaftBound } from '../../../sim/store/models/raft/raft-model.js';
+import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import { watchForHang } from './hang.js';
 
 export const ROOT = fileURLToPath(
@@ -271,7 +273,9 @@ await runSweep(tried, { from, seeds, guided, quiet: true, onResult }).catch((err
 
 /** Runs in the mutant's own process, too. */
 const EXPLORER = `
-import { DEFAULT_RAFT_BOUND, explore, raftModel, startAfter } from './sim/index.js';
+import { explore } from './sim/index.js';
+import { startAfter } from './sim/explore/schedule.js';
+import { DEFAULT_RAFT_BOUND, raftModel } from './sim/store/models/raft/raft-model.js';
 const { bound, after, maxStates } = JSON.parse(process.argv[2]);
 const whole = raftModel({ ...DEFAULT_RAFT_BOUND, ...bound });
 const model = after === undefined ? whole : startAfter(whole, after);

@@ -5,7 +5,8 @@
  */
 
 import { RECHECK_PERCENT, runTask } from '../../../runtime-node/simulator/sweep/task.js';
-import { keyValueSystem, scenarioOf, ALL_PROFILES } from '../../../sim/index.js';
+import { keyValueSystem, scenarioOf } from '../../../sim/index.js';
+import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { breachByThrow, breachOf, type Breach } from './breach.js';
 import { partedAtStart, partedIn, planted } from './planted.js';

@@ -1,15 +1,10 @@
 /** Checks the clients' histories with the checkers of the simulator. */
 
-import {
-  checkLinearizable,
-  checkLocks,
-  checkSequences,
-  explainCounterexample,
-  explainLocks,
-  explainSequences,
-  keyValueModel,
-  type LockRule,
-} from '../../../sim/index.js';
+import { checkLinearizable } from '../../../sim/index.js';
+import { keyValueModel } from '../../../sim/check/linearizability/key-value-model.js';
+import { explainCounterexample } from '../../../sim/check/linearizability/report.js';
+import { checkLocks, explainLocks, type LockRule } from '../../../sim/check/locks/check.js';
+import { checkSequences, explainSequences } from '../../../sim/check/sequences/check.js';
 import { checkClientHistory } from '../../../sim/store/client-history/check.js';
 import { isPresent } from '../../../sim/store/client-history/history.js';
 import type { Histories } from './load.js';

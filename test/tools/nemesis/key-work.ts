@@ -1,15 +1,12 @@
 /** A client that works on keys: a register with conditions, each write under one operation id until it is answered. */
 
 import { KeyValueCode, SetFlag } from '../../../core/index.js';
-import {
-  drawBelow,
-  drawOne,
-  type KeyValueInput,
-  type KeyValueOutput,
-  type Operation,
-  type SetCondition,
-  type Stream,
-} from '../../../sim/index.js';
+import { drawBelow, drawOne, type Operation, type Stream } from '../../../sim/index.js';
+import type {
+  KeyValueInput,
+  KeyValueOutput,
+  SetCondition,
+} from '../../../sim/check/linearizability/key-value-operations.js';
 import { unexpected, type Answer, type Asker } from './asking.js';
 import type { KeyNames } from './key-names.js';
 

@@ -2,7 +2,10 @@
 
 import { KeyValueCode, LockCode, SequenceCode } from '../../../core/index.js';
 import { createClient } from '../../../runtime-node/client/index.js';
-import { drawBelow, streamOf, type LockOperation, type SequenceOperation } from '../../../sim/index.js';
+import { drawBelow } from '../../../sim/index.js';
+import type { LockOperation } from '../../../sim/check/locks/history.js';
+import type { SequenceOperation } from '../../../sim/check/sequences/history.js';
+import { streamOf } from '../../../sim/world/chance.js';
 import type { ClientOperation } from '../../../sim/store/client-history/history.js';
 import { createAsker, type Answer, type Asker } from './asking.js';
 import type { KeyNames } from './key-names.js';

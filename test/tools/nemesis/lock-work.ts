@@ -4,14 +4,8 @@
  */
 
 import { LockCode } from '../../../core/index.js';
-import {
-  drawBelow,
-  drawBetween,
-  type LockAnswer,
-  type LockOperation,
-  type LockRequest,
-  type Stream,
-} from '../../../sim/index.js';
+import { drawBelow, drawBetween, type Stream } from '../../../sim/index.js';
+import type { LockAnswer, LockOperation, LockRequest } from '../../../sim/check/locks/history.js';
 import { unexpected, type Answer, type Asker } from './asking.js';
 
 export interface LockWorker {

@@ -3,7 +3,8 @@
  * faults in the same order. Their effects differ, because real processes have their own timing.
  */
 
-import { drawBelow, drawBetween, drawOne, streamOf, type Stream } from '../../../sim/index.js';
+import { drawBelow, drawBetween, drawOne, type Stream } from '../../../sim/index.js';
+import { streamOf } from '../../../sim/world/chance.js';
 import type { Link } from '../../integration/links.js';
 
 export type NemesisFault =

@@ -2,9 +2,12 @@
 
 import { isDeepStrictEqual } from 'node:util';
 
-import { describeNode, nodeId, type NodeState } from '../../../core/index.js';
+import { nodeId } from '../../../core/index.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { describeNode } from '../../../core/node/status.js';
 import { readRecording } from '../../../runtime-node/index.js';
-import { buildTimeline, openRecording, type OpenedRecording } from '../../../sim/index.js';
+import { openRecording, type OpenedRecording } from '../../../sim/index.js';
+import { buildTimeline } from '../../../sim/store/defaults.js';
 import type { NodeReport } from '../../integration/real-cluster.js';
 
 export interface RecordingVerdict {

@@ -11,7 +11,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { drawBelow, streamOf } from '../../../sim/index.js';
+import { drawBelow } from '../../../sim/index.js';
+import { streamOf } from '../../../sim/world/chance.js';
 import { joinCluster } from '../../integration/join.js';
 import { createRealCluster, type RealCluster } from '../../integration/real-cluster.js';
 import { createNemesisBackups, type BackupVerdict } from './backups.js';

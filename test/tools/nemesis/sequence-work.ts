@@ -4,14 +4,12 @@
  */
 
 import { SequenceCode } from '../../../core/index.js';
-import {
-  drawBelow,
-  drawBetween,
-  type SequenceAnswer,
-  type SequenceOperation,
-  type SequenceRequest,
-  type Stream,
-} from '../../../sim/index.js';
+import { drawBelow, drawBetween, type Stream } from '../../../sim/index.js';
+import type {
+  SequenceAnswer,
+  SequenceOperation,
+  SequenceRequest,
+} from '../../../sim/check/sequences/history.js';
 import { unexpected, type Asker, type Attempt } from './asking.js';
 
 export interface SequenceWorker {

@@ -7,12 +7,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { monotonicMs, wallMs } from '../../../core/machine/units.js';
 import { createReplicatedMachine } from '../../../core/replicated/machine.js';
-import {
-  SILENT_LOG,
-  startServer,
-  type SecurityFiles,
-  type ServerOptions,
-} from '../../../runtime-node/index.js';
+import { startServer, type SecurityFiles, type ServerOptions } from '../../../runtime-node/index.js';
+import { SILENT_LOG } from '../../../runtime-node/support/log.js';
 import { replicatedMetrics } from '../../../runtime-node/machines/replicated-health.js';
 import { issueAuthority, issueForNode, validFor } from '../../../runtime-node/tls/issue.js';
 import { defineEntity } from '../../../runtime-node/wavetank.js';

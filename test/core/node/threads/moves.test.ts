@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { holdsLease } from '../../../../core/index.js';
+import { holdsLease } from '../../../../core/raft/lease.js';
 import { groupId, monotonicMs } from '../../../../core/machine/units.js';
 import { threadOfGroup } from '../../../../core/node/threads/main-thread.js';
 import { moveEvent } from '../../../../core/node/threads/posts.js';

@@ -1,19 +1,19 @@
 /** Runs scripts against a `Shelf` (an in-memory store), and formats their outcomes as text that tests can compare. */
 
 import {
-  DEFAULT_SCRIPT_LIMITS,
   describeProblem,
   prepareScript,
   ScriptCode,
   startScript,
   stepScript,
   type ScriptEffect as Effect,
-  type ScriptEvaluation as Evaluation,
   type ScriptParameter as Parameter,
   type ScriptLimits,
   type ScriptOutcome,
   type ScriptStep,
 } from '../../../../core/index.js';
+import type { Evaluation } from '../../../../core/script/evaluation.js';
+import { DEFAULT_SCRIPT_LIMITS } from '../../../../core/script/limits.js';
 import { deepFreeze, pureStep } from '../../support/pure.js';
 import { carryOut, clocksOf, emptyShelf, type Shelf } from './shelf.js';
 

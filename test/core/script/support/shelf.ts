@@ -9,7 +9,6 @@ import { bucketOf } from '../../../../core/script/independence.js';
 import {
   monotonicMs,
   nodeId,
-  RESERVED_KEY_PREFIX,
   ScriptCode,
   SetFlag,
   wallMs,
@@ -19,6 +18,7 @@ import {
   type ScriptOperation as StoreOperation,
   type Timestamp,
 } from '../../../../core/index.js';
+import { RESERVED_KEY_PREFIX } from '../../../../core/operations/key-value-command.js';
 
 /** One state of a key; without a value it is a tombstone. */
 interface Version {

@@ -4,7 +4,8 @@ import { IS_TESTED_NODE } from '../../../../runtime-node/simulator/programs/node
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
 import { subjectOf } from '../../../../sim/system/plain-subject.js';
 import { recordSystem } from '../../../../sim/system/record.js';
-import { debugCommand, openSession } from '../../../../sim/index.js';
+import { command as debugCommand } from '../../../../sim/trace/debugger.js';
+import { openSession } from '../../../../sim/trace/debugger/session.js';
 import { TRACE_FORMAT, type TurnLine } from '../../../../sim/trace/record.js';
 import { buildTimeline } from '../../../../sim/trace/timeline.js';
 import { long, standard } from '../../../support/tiers.js';

@@ -5,7 +5,6 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import {
   KeyValueCode,
   nodeId,
-  refusal,
   revision,
   wallMs,
   type ClientAnswer,
@@ -13,6 +12,7 @@ import {
   type KeyValueOutcome,
   type Told,
 } from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import type { Api } from '../../../../runtime-node/http/listening.js';
 import { HostStopped } from '../../../../runtime-node/index.js';
 import { createApi } from '../../../../runtime-node/store/api.js';

@@ -1,7 +1,8 @@
 import { status, type ServiceError } from '@grpc/grpc-js';
 import { beforeEach, describe, expect, it } from 'vitest';
 
-import { groupId, nodeId, type AdminAnswer } from '../../../../core/index.js';
+import { groupId, nodeId } from '../../../../core/index.js';
+import type { AdminAnswer } from '../../../../core/messages/admin.js';
 import { grpcFake, type GrpcFake } from '../grpc/grpc-fake.js';
 import type { Fields } from './services/driver.js';
 

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 
-import { nodeId, type AdminAnswer, type AdminCommand, type GroupId } from '../../../../core/index.js';
+import { nodeId, type GroupId } from '../../../../core/index.js';
+import type { AdminAnswer, AdminCommand } from '../../../../core/messages/admin.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
 import type { ApiBackend } from '../../../../runtime-node/store/service/backend.js';
 import type { LocalRole } from '../../../../runtime-node/protocol/server-status.js';

@@ -5,7 +5,8 @@ import { connect as tlsConnect } from 'node:tls';
 import { credentials } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { KeyValueCode, refusal } from '../../../../core/index.js';
+import { KeyValueCode } from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import type { Api } from '../../../../runtime-node/http/listening.js';
 import { createApi, type ApiOptions } from '../../../../runtime-node/store/api.js';
 import { recordingLog } from '../../support/recording-log.js';

@@ -6,7 +6,8 @@ import { text } from 'node:stream/consumers';
 import seedrandom from 'seedrandom';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { KeyValueCode, refusal, refusalOf } from '../../../../core/index.js';
+import { KeyValueCode } from '../../../../core/index.js';
+import { refusal, refusalOf } from '../../../../core/operations/operation.js';
 import { runs } from '../../../support/tiers.js';
 import { grpcFake } from '../grpc/grpc-fake.js';
 

@@ -5,7 +5,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { KeyValueCode, refusal, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
+import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import type { ClientLimits } from '../../../../runtime-node/http/limits.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
 import { recordingLog } from '../../support/recording-log.js';

@@ -5,11 +5,11 @@ import { expect, it } from 'vitest';
 import {
   KeyValueCode,
   LockCode,
-  refusal,
   SequenceCode,
   type ClientCall,
   type Operation,
 } from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import { readBody } from '../../../../runtime-node/store/rest/fields.js';
 import { MAX_UNDER_WAY } from '../../../../runtime-node/store/service/backend.js';
 import { doBatch } from '../../../../runtime-node/store/service/calls/batch.js';

@@ -6,7 +6,6 @@ import {
   LockCode,
   logIndex,
   nodeId,
-  refusalOf,
   revision,
   SequenceCode,
   wallMs,
@@ -14,6 +13,7 @@ import {
   type ClientCall,
   type KeyValueOutcome,
 } from '../../../../core/index.js';
+import { refusalOf } from '../../../../core/operations/operation.js';
 import { HostStopped } from '../../../../runtime-node/index.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
 import { recordingLog } from '../../support/recording-log.js';

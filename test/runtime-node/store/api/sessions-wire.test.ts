@@ -5,16 +5,18 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import {
   KeyValueCode,
   nodeId,
-  refusal,
   revision,
   ScriptCode,
-  SessionCode,
   wallMs,
   ZERO_TIMESTAMP,
+} from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
+import {
+  SessionCode,
   type SessionAnswer,
   type TransactionAnswer,
   type TransactionCall,
-} from '../../../../core/index.js';
+} from '../../../../core/transactions/calls.js';
 import { HostStopped } from '../../../../runtime-node/index.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
 import { recordingLog } from '../../support/recording-log.js';

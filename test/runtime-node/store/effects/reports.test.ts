@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import type { EffectAttempt } from '../../../../core/actors/entities/courier-state.js';
-import { KeyValueCode, refusal, type ClientAnswer } from '../../../../core/index.js';
+import { KeyValueCode, type ClientAnswer } from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import { createReports } from '../../../../runtime-node/store/effects/reports.js';
 import { until } from '../../support/lone-server.js';
 

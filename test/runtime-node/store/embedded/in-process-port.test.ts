@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { KeyValueCode, refusal, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
+import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import { clientOver, type WavetankClient } from '../../../../runtime-node/client/client.js';
 import { createInProcessPort } from '../../../../runtime-node/store/embedded/in-process-port.js';
 import { HostStopped } from '../../../../runtime-node/index.js';

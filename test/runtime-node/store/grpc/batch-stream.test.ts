@@ -3,15 +3,9 @@ import { once } from 'node:events';
 import type { Metadata } from '@grpc/grpc-js';
 import { beforeEach, describe, expect, it } from 'vitest';
 
-import {
-  KeyValueCode,
-  nodeId,
-  refusal,
-  refusalOf,
-  ScriptCode,
-  SessionCode,
-  wallMs,
-} from '../../../../core/index.js';
+import { KeyValueCode, nodeId, ScriptCode, wallMs } from '../../../../core/index.js';
+import { refusal, refusalOf } from '../../../../core/operations/operation.js';
+import { SessionCode } from '../../../../core/transactions/calls.js';
 import type { Fields } from '../api/services/driver.js';
 import { toMessage } from '../api/services/grpc-driver.js';
 import { grpcFake, type GrpcFake } from './grpc-fake.js';

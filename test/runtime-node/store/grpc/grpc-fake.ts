@@ -3,7 +3,8 @@
 import { Client, credentials, type ClientDuplexStream } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
 
-import { KeyValueCode, refusal, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
+import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import type { ClientLimits } from '../../../../runtime-node/http/limits.js';
 import type { Api } from '../../../../runtime-node/http/listening.js';
 import { createApi } from '../../../../runtime-node/store/api.js';

@@ -1,14 +1,8 @@
 import seedrandom from 'seedrandom';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import {
-  groupId,
-  nodeId,
-  refusalOf,
-  wallMs,
-  type ClientAnswer,
-  type ClientCall,
-} from '../../../../core/index.js';
+import { groupId, nodeId, wallMs, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
+import { refusalOf } from '../../../../core/operations/operation.js';
 import type { TransactionAnswer, TransactionCall } from '../../../../core/transactions/calls.js';
 import { HostStopped } from '../../../../runtime-node/host/host.js';
 import { DEFAULT_CLIENT_LIMITS } from '../../../../runtime-node/http/limits.js';

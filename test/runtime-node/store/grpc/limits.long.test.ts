@@ -8,7 +8,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { KeyValueCode, refusal, ZERO_TIMESTAMP, type ClientAnswer } from '../../../../core/index.js';
+import { KeyValueCode, ZERO_TIMESTAMP, type ClientAnswer } from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import { codecs, grpcFake } from './grpc-fake.js';
 
 async function metric(url: string, name: string): Promise<number> {

@@ -1,7 +1,9 @@
 import protobuf from 'protobufjs';
 import { describe, expect, it } from 'vitest';
 
-import { mapIn, routeOperation, type Operation } from '../../../../core/index.js';
+import type { Operation } from '../../../../core/index.js';
+import { mapIn } from '../../../../core/placement/partition-map.js';
+import { routeOperation } from '../../../../core/placement/routing.js';
 import { operationIn } from '../../../../runtime-node/store/service/requests/request.js';
 import { BATCH_STREAMS } from '../../../../runtime-node/store/grpc/batch-payloads.js';
 import { HotItem } from '../../../../runtime-node/store/grpc/hot-items.js';

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { KeyValueCode, refusal, type ClientCall } from '../../../../core/index.js';
+import { KeyValueCode, type ClientCall } from '../../../../core/index.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import { takingTurns } from '../../../../runtime-node/store/service/large-writes.js';
 
 const MIB = 1 << 20;

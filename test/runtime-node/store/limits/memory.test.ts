@@ -1,6 +1,6 @@
 import { getHeapStatistics } from 'node:v8';
 import { expect, it } from 'vitest';
-import { DEFAULT_TUNING } from '../../../../core/index.js';
+import { DEFAULT_TUNING } from '../../../../core/settings/tuning.js';
 import { limitsWithin, responseRowsWithin } from '../../../../runtime-node/http/heap.js';
 import { watchSettingsOf } from '../../../../runtime-node/http/watch-limits.js';
 import { sharesWithin, tuningWithin } from '../../../../runtime-node/store/memory.js';

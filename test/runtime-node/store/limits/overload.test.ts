@@ -4,11 +4,13 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { KeyValueCode, LockCode, refusal, refusalOf } from '../../../../core/index.js';
+import { KeyValueCode, LockCode } from '../../../../core/index.js';
+import { refusal, refusalOf } from '../../../../core/operations/operation.js';
 import { createBrowserClient } from '../../../../runtime-node/browser/index.js';
 import { createReplicatedClient } from '../../../../runtime-node/client/index.js';
 import { DelayGate } from '../../../../runtime-node/http/delay-gate.js';
-import { SILENT_LOG, startMachineServer } from '../../../../runtime-node/index.js';
+import { startMachineServer } from '../../../../runtime-node/index.js';
+import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
 import { Metadata } from '../../../../runtime-node/libraries/grpc.js';
 import { AVOID_HEADER } from '../../../../runtime-node/support/avoid-header.js';
 import { defineEntity } from '../../../../runtime-node/wavetank.js';

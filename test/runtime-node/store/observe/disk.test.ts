@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
-import { DEFAULT_NODE_OPTIONS, monotonicMs, nodeId, type NodeState } from '../../../../core/index.js';
+import { DEFAULT_NODE_OPTIONS, monotonicMs, nodeId } from '../../../../core/index.js';
+import type { NodeState } from '../../../../core/node/state.js';
 import { createDiskForecast } from '../../../../runtime-node/host/disk-forecast.js';
 import { gauge, renderMetrics } from '../../../../runtime-node/support/exposition.js';
 import { SILENT_LOG } from '../../../../runtime-node/support/log.js';

@@ -1,15 +1,8 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import {
-  KeyValueCode,
-  nodeId,
-  refusal,
-  refusalOf,
-  ScriptCode,
-  SessionCode,
-  wallMs,
-  type Operation,
-} from '../../../../core/index.js';
+import { KeyValueCode, nodeId, ScriptCode, wallMs, type Operation } from '../../../../core/index.js';
+import { refusal, refusalOf } from '../../../../core/operations/operation.js';
+import { SessionCode } from '../../../../core/transactions/calls.js';
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
 import { renderMetrics } from '../../../../runtime-node/support/exposition.js';
 import { createRequestMetrics } from '../../../../runtime-node/store/observe/request-metrics.js';

@@ -2,17 +2,14 @@
 
 import { describe, expect, it } from 'vitest';
 
+import { groupId, KeyValueCode, ZERO_TIMESTAMP, type ScanOperation } from '../../../../core/index.js';
+import type { KeyEntry } from '../../../../core/operations/entries.js';
 import {
   changeOf,
-  groupId,
-  KeyValueCode,
   mapIn,
-  ZERO_TIMESTAMP,
-  type KeyEntry,
   type MapChange,
   type PartitionMap,
-  type ScanOperation,
-} from '../../../../core/index.js';
+} from '../../../../core/placement/partition-map.js';
 import { mapSet } from '../../../../core/collections/ordered-map.js';
 import { readAllRows, type AskPage } from '../../../../runtime-node/store/service/calls/range.js';
 import { leave } from '../../../../runtime-node/store/service/leave.js';

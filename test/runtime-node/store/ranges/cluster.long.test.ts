@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { partitionOfKeySpace } from '../../../../core/index.js';
+import { partitionOfKeySpace } from '../../../../core/keys/partition-of-key.js';
 import {
   createClient,
   type RangeDescriptor,

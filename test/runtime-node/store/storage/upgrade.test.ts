@@ -10,14 +10,11 @@ import { fileURLToPath } from 'node:url';
 import { Level } from 'level';
 import { describe, expect, it } from 'vitest';
 
-import {
-  CLUSTER_VERSION_RECORD,
-  decodeStored,
-  encodeStored,
-  isStateKey,
-  writeNumber,
-  type Stored,
-} from '../../../../core/index.js';
+import { writeNumber } from '../../../../core/index.js';
+import { isStateKey } from '../../../../core/actors/background-writer/journal.js';
+import type { Stored } from '../../../../core/messages/disk.js';
+import { CLUSTER_VERSION_RECORD } from '../../../../core/versions/cluster-version.js';
+import { decodeStored, encodeStored } from '../../../../core/wire/records/stored.js';
 import { openStorage } from '../../../../runtime-node/storage/open.js';
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';

@@ -3,7 +3,7 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { emptyOrderedMap, mapSet } from '../../../../core/index.js';
+import { emptyOrderedMap, mapSet } from '../../../../core/collections/ordered-map.js';
 import { openChannel } from '../../../../runtime-node/store/threads/channel.js';
 import { runs } from '../../../support/tiers.js';
 

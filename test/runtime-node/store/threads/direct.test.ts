@@ -4,14 +4,14 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   KeyValueCode,
   LockCode,
-  mapIn,
-  nameIn,
-  refusalOf,
-  routeOperation,
   type ClientAnswer,
   type ClientCall,
   type GroupId,
 } from '../../../../core/index.js';
+import { nameIn } from '../../../../core/operations/operation-table.js';
+import { refusalOf } from '../../../../core/operations/operation.js';
+import { mapIn } from '../../../../core/placement/partition-map.js';
+import { routeOperation } from '../../../../core/placement/routing.js';
 import type { ClientLimits } from '../../../../runtime-node/http/limits.js';
 import type { Caller } from '../../../../runtime-node/security/gate.js';
 import { envelopesOf, itemKinds } from '../../../../runtime-node/store/grpc/item-kinds.js';

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
-import { groupId, type NodeState, type PostToMain, type PostToWorker } from '../../../../core/index.js';
+import { groupId } from '../../../../core/index.js';
+import type { NodeState } from '../../../../core/node/state.js';
+import type { PostToMain, PostToWorker } from '../../../../core/node/threads/posts.js';
 import { createReturns } from '../../../../runtime-node/store/threads/returns.js';
 
 function worker() {

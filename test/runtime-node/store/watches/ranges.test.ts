@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { partitionOfKey } from '../../../../core/index.js';
+import { partitionOfKey } from '../../../../core/keys/partition-of-key.js';
 import type { WatchCursor } from '../../../../core/watches/cursor.js';
 import { isTerminal, type WatchFrame } from '../../../../core/watches/frames.js';
 import type { WatchSettings } from '../../../../runtime-node/http/watch-limits.js';

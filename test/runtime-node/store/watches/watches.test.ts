@@ -2,13 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 
-import {
-  compareTimestamps,
-  partitionOfKey,
-  wallMs,
-  ZERO_TIMESTAMP,
-  type Timestamp,
-} from '../../../../core/index.js';
+import { compareTimestamps, wallMs, ZERO_TIMESTAMP, type Timestamp } from '../../../../core/index.js';
+import { partitionOfKey } from '../../../../core/keys/partition-of-key.js';
 import type { KeyChange } from '../../../../core/watches/change.js';
 import { isTerminal, type WatchRequest } from '../../../../core/watches/frames.js';
 import { until } from '../api/services/start.js';

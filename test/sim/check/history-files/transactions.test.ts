@@ -1,11 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  judgeHistory,
-  readHistory,
-  toTransactions,
-  UnreadableHistory,
-  type IsolationLevel,
-} from '../../../../sim/index.js';
+import { judgeHistory, readHistory, type IsolationLevel } from '../../../../sim/index.js';
+import { toTransactions } from '../../../../sim/check/history-files/to-transactions.js';
+import { UnreadableHistory } from '../../../../sim/check/history-files/unreadable.js';
 
 const writeSkew = `
 {:type :invoke, :f :txn, :value [[:r 1 nil] [:append 2 1]], :process 0}

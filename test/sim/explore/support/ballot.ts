@@ -7,12 +7,12 @@
 
 import {
   machineModel,
-  put,
   PropertyBroken,
   type Bounds,
   type MachineModel,
   type MachineSpec,
 } from '../../../../sim/index.js';
+import { put } from '../../../../sim/explore/fingerprint.js';
 import type {
   HostEffect,
   HostEvent,

@@ -1,29 +1,28 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
-  emptyFifo,
   groupId,
   KeyValueCode,
   logIndex,
   monotonicMs,
   nodeId,
-  partitionOfKey,
-  radixSet,
   revision,
   SetFlag,
   term,
   type ClientAnswer,
   type Command,
-  type HeartbeatAnswer,
-  type KeyValueOperation,
   type KeyValueOutcome,
-  type NodeMessage,
   type Operation,
   type RequestId,
-  type SentRound,
-  type SpokenMessage,
   type Timestamp,
   type Told,
 } from '../../../../core/index.js';
+import { emptyFifo } from '../../../../core/collections/fifo.js';
+import { radixSet } from '../../../../core/collections/radix-array.js';
+import { partitionOfKey } from '../../../../core/keys/partition-of-key.js';
+import type { NodeMessage, SpokenMessage } from '../../../../core/messages/node-message.js';
+import type { KeyValueOperation } from '../../../../core/operations/key-value-command.js';
+import type { HeartbeatAnswer } from '../../../../core/raft/messages.js';
+import type { SentRound } from '../../../../core/raft/read-state.js';
 import { encodeCommand } from '../../../../core/wire/operations/command.js';
 import type { Served } from '../../../../sim/store/check/answer-context.js';
 import { createAnswerRules, type AnswerRules } from '../../../../sim/store/check/answers.js';

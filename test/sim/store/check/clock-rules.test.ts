@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { monotonicMs, wallMs, type NodeState } from '../../../../core/index.js';
+import { monotonicMs, wallMs } from '../../../../core/index.js';
+import type { NodeState } from '../../../../core/node/state.js';
 import { createClockRules } from '../../../../sim/store/check/clock-rules.js';
 import { EPOCH_MS } from '../../../../sim/world/clock.js';
 import { verdictOf } from './support/states.js';

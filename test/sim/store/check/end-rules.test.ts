@@ -9,11 +9,11 @@ import {
   SetFlag,
   ZERO_TIMESTAMP,
   type Command,
-  type GroupState,
   type Operation,
   type Outcome,
   type RequestId,
 } from '../../../../core/index.js';
+import type { GroupState } from '../../../../core/node/state.js';
 import { createEndRules, type EndRules } from '../../../../sim/store/check/end-rules.js';
 import { createReference, execute, type Reference } from '../../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import {
-  HoldCode,
   KeyValueCode,
   nodeId,
   revision,
@@ -11,6 +10,7 @@ import {
   type Operation,
   type Timestamp,
 } from '../../../../core/index.js';
+import { HoldCode } from '../../../../core/operations/hold-command.js';
 import { checkHistoryReads, type HistoryReadEvent } from '../../../../sim/store/check/histories.js';
 import { verdictOf } from './support/states.js';
 

@@ -1,7 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
-  encodeCommand,
-  appendEntry,
   logIndex,
   nodeId,
   term,
@@ -9,6 +7,8 @@ import {
   type Operation,
   type RequestId,
 } from '../../../../core/index.js';
+import { appendEntry } from '../../../../core/raft/log.js';
+import { encodeCommand } from '../../../../core/wire/operations/command.js';
 import { createExpiryRules } from '../../../../sim/store/check/expiry-rules.js';
 import { createReference, execute, type Reference } from '../../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';

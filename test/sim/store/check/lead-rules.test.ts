@@ -1,15 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import {
-  EMPTY_PARTITION,
-  emptyOrderedMap,
-  logIndex,
-  mapSet,
-  nodeId,
-  term,
-  ZERO_TIMESTAMP,
-  type GroupState,
-  type LockEntry,
-} from '../../../../core/index.js';
+import { EMPTY_PARTITION, logIndex, nodeId, term, ZERO_TIMESTAMP } from '../../../../core/index.js';
+import { emptyOrderedMap, mapSet } from '../../../../core/collections/ordered-map.js';
+import type { GroupState } from '../../../../core/node/state.js';
+import type { LockEntry } from '../../../../core/partition/lock-entry.js';
 import { createLeadRules, type LeadRules } from '../../../../sim/store/check/lead-rules.js';
 import { leader, raft, verdictOf } from './support/states.js';
 

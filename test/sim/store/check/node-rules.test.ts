@@ -2,27 +2,25 @@ import { describe, expect, it } from 'vitest';
 import {
   EMPTY_PARTITION,
   executeRead,
-  fifoFrom,
   groupId,
-  ImpossibleState,
-  isClientAnswer,
   KeyValueCode,
   logIndex,
-  mapSet,
   nodeId,
-  radixForEach,
-  radixGet,
   revision,
   term,
   writeNumber,
   ZERO_TIMESTAMP,
-  type GroupState,
-  type NodeEffect,
   type NodeEvent,
-  type NodeMessage,
   type NodeOptions,
-  type SpokenMessage,
 } from '../../../../core/index.js';
+import { fifoFrom } from '../../../../core/collections/fifo.js';
+import { mapSet } from '../../../../core/collections/ordered-map.js';
+import { radixForEach, radixGet } from '../../../../core/collections/radix-array.js';
+import { ImpossibleState } from '../../../../core/machine/assert.js';
+import { isClientAnswer } from '../../../../core/messages/admin.js';
+import type { NodeMessage, SpokenMessage } from '../../../../core/messages/node-message.js';
+import type { NodeEffect } from '../../../../core/node/host.js';
+import type { GroupState } from '../../../../core/node/state.js';
 import { run } from '../../../../sim/index.js';
 import type { Fault as InjectedFault } from '../../../../sim/scenario/scenario.js';
 import { saidTo } from '../../../../sim/store/check/effect-rules.js';

@@ -2,26 +2,15 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import {
   applyCommand,
   EMPTY_PARTITION,
-  emptyOrderedMap,
   executeRead,
-  holdIdOf,
   KeyValueCode,
   logIndex,
-  mapDelete,
-  mapForEach,
-  mapGet,
-  mapSet,
-  MAX_HISTORY,
   nodeId,
   revision,
   SetFlag,
   wallMs,
   ZERO_TIMESTAMP,
   type Command,
-  type Floor,
-  type HoldEntry,
-  type Holds,
-  type KeyEntry,
   type Operation,
   type Outcome,
   type PartitionState,
@@ -29,6 +18,17 @@ import {
   type RequestId,
   type Timestamp,
 } from '../../../../core/index.js';
+import {
+  emptyOrderedMap,
+  mapDelete,
+  mapForEach,
+  mapGet,
+  mapSet,
+} from '../../../../core/collections/ordered-map.js';
+import type { Floor, KeyEntry } from '../../../../core/operations/entries.js';
+import { MAX_HISTORY } from '../../../../core/partition/key-entry.js';
+import { holdIdOf } from '../../../../core/partition/mvcc/holds.js';
+import type { HoldEntry, Holds } from '../../../../core/partition/mvcc/retention.js';
 import type { Separated } from '../../../../core/partition/contents.js';
 import type { HistoryPage } from '../../../../core/partition/mvcc/archived-revisions.js';
 import { encodeVersions } from '../../../../core/wire/records/archived-revisions.js';

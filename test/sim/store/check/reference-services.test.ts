@@ -6,26 +6,24 @@ import {
   KeyValueCode,
   LockCode,
   logIndex,
-  mapDelete,
-  mapGet,
-  mapSet,
   nodeId,
   revision,
   SequenceCode,
   SetFlag,
   type Command,
-  type KeyEntry,
   type KeyValueOutcome,
-  type LockEntry,
   type LockOutcome,
   type Operation,
   type Outcome,
   type PartitionState,
   type ReadOperation,
   type RequestId,
-  type SequenceEntry,
   type SequenceOutcome,
 } from '../../../../core/index.js';
+import { mapDelete, mapGet, mapSet } from '../../../../core/collections/ordered-map.js';
+import type { KeyEntry } from '../../../../core/operations/entries.js';
+import type { LockEntry } from '../../../../core/partition/lock-entry.js';
+import type { SequenceEntry } from '../../../../core/partition/sequence-entry.js';
 import {
   checkGift,
   checkRead,

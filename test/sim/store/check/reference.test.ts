@@ -1,26 +1,23 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
   applyCommand,
-  emptyOrderedMap,
   EMPTY_PARTITION,
-  EMPTY_RETRY_TABLE,
   KeyValueCode,
   logIndex,
-  mapDelete,
-  mapGet,
-  mapSet,
   nodeId,
   revision,
   SetFlag,
   type Command,
-  type KeyEntry,
   type KeyValueOutcome,
   type Outcome,
   type PartitionState,
   type RequestId,
-  type Value,
   type WriteOperation,
 } from '../../../../core/index.js';
+import { emptyOrderedMap, mapDelete, mapGet, mapSet } from '../../../../core/collections/ordered-map.js';
+import type { KeyEntry } from '../../../../core/operations/entries.js';
+import type { Value } from '../../../../core/operations/key-value-command.js';
+import { EMPTY_RETRY_TABLE } from '../../../../core/partition/retry-table.js';
 import {
   checkForgotten,
   checkRead,

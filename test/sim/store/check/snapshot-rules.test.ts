@@ -1,19 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import {
-  emptyRadixArray,
-  writeNumber,
-  logIndex,
-  nodeId,
-  radixSet,
-  term,
-  type GroupState,
-  type NodeEffect,
-  type NodeEvent,
-  type SnapshotChunk,
-  type SnapshotReceiving,
-  type SnapshotSending,
-  type SnapshotWriting,
-} from '../../../../core/index.js';
+import { writeNumber, logIndex, nodeId, term, type NodeEvent } from '../../../../core/index.js';
+import type {
+  SnapshotReceiving,
+  SnapshotSending,
+  SnapshotWriting,
+} from '../../../../core/actors/background-writer/state.js';
+import { emptyRadixArray, radixSet } from '../../../../core/collections/radix-array.js';
+import type { SnapshotChunk } from '../../../../core/messages/node-message.js';
+import type { NodeEffect } from '../../../../core/node/host.js';
+import type { GroupState } from '../../../../core/node/state.js';
 import {
   checkChunksTaken,
   checkPartsKept,

@@ -5,7 +5,8 @@ import { expect, it } from 'vitest';
 import { defineEntity, type EntityDefinition } from '../../../../core/index.js';
 import { timeLimitOf } from '../../../../runtime-node/host/time-limit.js';
 import { entitySystem } from '../../../../sim/arbitraries/index.js';
-import { parseScenario, runSystem, systemsOf } from '../../../../sim/index.js';
+import { parseScenario, runSystem } from '../../../../sim/index.js';
+import { systemsOf } from '../../../../sim/system/rules.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { first, system as upgraded } from '../../../tools/bug-bank/entity-system.js';
 

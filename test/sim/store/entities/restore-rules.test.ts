@@ -1,14 +1,9 @@
 import { expect, it } from 'vitest';
-import { withOutbox } from '../../../../core/entities/handle.js';
-import {
-  dataCodec,
-  defineEntity,
-  entityKey,
-  handleMessage,
-  NO_ENTITY_RECORD,
-} from '../../../../core/index.js';
-import type { Entity, EntityRecord, RequestId } from '../../../../core/index.js';
-import { plainEnvelope } from '../../../../core/operations/entity-command.js';
+import { withOutbox, handleMessage } from '../../../../core/entities/handle.js';
+import { dataCodec, defineEntity } from '../../../../core/index.js';
+import { NO_ENTITY_RECORD, type EntityRecord } from '../../../../core/entities/record.js';
+import { entityKey, plainEnvelope } from '../../../../core/operations/entity-command.js';
+import type { Entity, RequestId } from '../../../../core/index.js';
 import type { WorldProperties } from '../../../../sim/store/entities/application.js';
 import { createHistories } from '../../../../sim/store/entities/histories.js';
 import { createLostCalls } from '../../../../sim/store/entities/lost-calls.js';

@@ -1,18 +1,13 @@
 import { describe, expect, it } from 'vitest';
+import { explore, parseScenario, parseTrace, replayTrace } from '../../../../sim/index.js';
+import { follow } from '../../../../sim/explore/schedule.js';
+import { DEFAULT_NODE_BOUND, nodeModel, traceOf } from '../../../../sim/store/models/node-model.js';
 import {
-  DEFAULT_NODE_BOUND,
   DEFAULT_RAFT_BOUND,
-  explore,
-  follow,
-  formatTrace,
-  nodeModel,
-  parseScenario,
-  parseTrace,
   raftModel,
-  replayTrace,
-  traceOf,
   type RaftBound,
-} from '../../../../sim/index.js';
+} from '../../../../sim/store/models/raft/raft-model.js';
+import { formatTrace } from '../../../../sim/trace/record.js';
 
 /** Small enough for a test; the command completes wider ones. */
 const SMALL: RaftBound = {

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { explore, transactionModel, type Mistake } from '../../../../sim/index.js';
+import { explore } from '../../../../sim/index.js';
+import type { Mistake } from '../../../../sim/store/models/transactions/mistakes.js';
+import { transactionModel } from '../../../../sim/store/models/transactions/model.js';
 
 const BOUND = { crashes: 1, losses: 0, impatience: 0, retries: 0 };
 

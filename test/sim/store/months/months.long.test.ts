@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { emptyOrderedMap, emptyRadixArray, mapSet, radixSet } from '../../../../core/index.js';
+import { emptyOrderedMap, mapSet } from '../../../../core/collections/ordered-map.js';
+import { emptyRadixArray, radixSet } from '../../../../core/collections/radix-array.js';
 import { scenarioOf } from '../../../../sim/store/profiles/profiles.js';
 import type { NodeSettings } from '../../../../sim/store/settings.js';
 import { run } from '../../../../sim/store/system.js';

@@ -15,7 +15,8 @@ export interface ShrunkMutant {
 }
 
 const RUNNER = `
-import { describeShrunk, keyValueSystem, shrinkRun, stormScenario } from './sim/index.js';
+import { keyValueSystem, shrinkRun, stormScenario } from './sim/index.js';
+import { describeShrunk } from './sim/shrink/story.js';
 const { seed, scenario, maxRuns } = JSON.parse(process.argv[2]);
 const shrunk = shrinkRun(keyValueSystem(), scenario ?? stormScenario(seed), maxRuns === undefined ? {} : { maxRuns });
 const { user, system } = process.cpuUsage();

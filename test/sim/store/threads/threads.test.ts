@@ -1,17 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  formatTrace,
-  keyValueRules,
   parseScenario,
   parseTrace,
-  recordRun,
   replayTrace,
   scenarioOf,
-  withThreads,
   type KeyValueScenario,
-  type ThreadSettings,
 } from '../../../../sim/index.js';
+import { keyValueRules } from '../../../../sim/store/schema.js';
+import { recordRun } from '../../../../sim/store/system.js';
+import { withThreads } from '../../../../sim/store/threads/scenarios.js';
+import type { ThreadSettings } from '../../../../sim/store/threads/settings.js';
+import { formatTrace } from '../../../../sim/trace/record.js';
 import { smallerKeyValue } from '../../../../sim/store/smaller.js';
 import { copyOf } from '../../../../sim/store/threads/copy.js';
 import { readOrder } from '../../../../sim/store/threads/orders.js';

@@ -1,21 +1,18 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { run } from '../../../../sim/index.js';
+import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { nodeSubject } from '../../../../sim/store/trace/node-subject.js';
 import {
-  buildTimeline,
-  chainTo,
   findCauses,
   inFlight,
-  lastChange,
   linesBehind,
-  momentAt,
-  nodeSubject,
   requestOf,
-  run,
-  tellWhy,
   type Causes,
   type EventCause,
-  type Timeline,
-  type TraceLine,
-} from '../../../../sim/index.js';
+} from '../../../../sim/trace/causes.js';
+import type { TraceLine } from '../../../../sim/trace/record.js';
+import { momentAt } from '../../../../sim/trace/timeline.js';
+import { chainTo, lastChange, tellWhy } from '../../../../sim/trace/why.js';
 import { createRecorder } from '../../../../sim/store/trace/node-notation.js';
 import { recorded, shortStorm, withoutSources } from '../../support/recorded.js';
 

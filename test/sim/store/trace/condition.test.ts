@@ -1,17 +1,10 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  buildTimeline,
-  ConditionError,
-  lastLine,
-  momentAt,
-  nodeSubject,
-  parseCondition,
-  stateAt,
-  stateBefore,
-  strikes,
-  type Timeline,
-} from '../../../../sim/index.js';
+import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { nodeSubject } from '../../../../sim/store/trace/node-subject.js';
+import { parseCondition, strikes } from '../../../../sim/trace/condition/condition.js';
+import { ConditionError } from '../../../../sim/trace/condition/lexer.js';
+import { lastLine, momentAt, stateAt, stateBefore } from '../../../../sim/trace/timeline.js';
 import { recorded, shortStorm } from '../../support/recorded.js';
 import { runs } from '../../../support/tiers.js';
 

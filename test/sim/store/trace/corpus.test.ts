@@ -1,14 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import {
-  keyValueRules,
-  parseScenario,
-  parseTrace,
-  run,
-  runSystem,
-  type KeyValueScenario,
-} from '../../../../sim/index.js';
+import { parseScenario, parseTrace, run, runSystem, type KeyValueScenario } from '../../../../sim/index.js';
+import { keyValueRules } from '../../../../sim/store/schema.js';
 import type { EntityScenario } from '../../../../sim/store/entities/scenario.js';
 import { BUGS, FALSE_ALARMS } from '../../../tools/bug-bank/bugs.js';
 import { GUARDS, SCENARIO_FOLDER } from '../../../tools/bug-bank/guards.js';

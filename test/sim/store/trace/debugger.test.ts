@@ -1,17 +1,9 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  buildTimeline,
-  debugCommand,
-  debugCompletion,
-  lastLine,
-  momentAt,
-  openSession,
-  stateAt,
-  type Answer,
-  type Session,
-  type Timeline,
-} from '../../../../sim/index.js';
+import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { command as debugCommand, complete as debugCompletion } from '../../../../sim/trace/debugger.js';
+import { openSession, type Answer, type Session } from '../../../../sim/trace/debugger/session.js';
+import { lastLine, momentAt, stateAt } from '../../../../sim/trace/timeline.js';
 import { recorded, shortStorm } from '../../support/recorded.js';
 
 let timeline: Timeline;

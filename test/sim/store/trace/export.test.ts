@@ -1,18 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  buildTimeline,
-  findCauses,
-  happenedBefore,
-  lastLine,
-  rangeOf,
-  SHIVIZ_PATTERN,
-  toPerfetto,
-  toShiViz,
-  toSpaceTime,
-  vectorClocks,
-  type PerfettoEvent,
-  type Timeline,
-} from '../../../../sim/index.js';
+import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { findCauses } from '../../../../sim/trace/causes.js';
+import { toPerfetto, type PerfettoEvent } from '../../../../sim/trace/export/perfetto.js';
+import { rangeOf } from '../../../../sim/trace/export/range.js';
+import { SHIVIZ_PATTERN, toShiViz } from '../../../../sim/trace/export/shiviz.js';
+import { toSpaceTime } from '../../../../sim/trace/export/space-time.js';
+import { happenedBefore, vectorClocks } from '../../../../sim/trace/happened-before.js';
+import { lastLine } from '../../../../sim/trace/timeline.js';
 import { recorded, shortStorm } from '../../support/recorded.js';
 
 let timeline: Timeline;

@@ -1,15 +1,11 @@
 /** Tests the text of a failure report, on a run whose end is treated as the failure. */
 
 import { expect, it } from 'vitest';
-import {
-  buildTimeline,
-  formatTrace,
-  parseTrace,
-  recordRun,
-  scenarioOf,
-  tellFailure,
-  type TraceLine,
-} from '../../../../sim/index.js';
+import { parseTrace, scenarioOf } from '../../../../sim/index.js';
+import { buildTimeline } from '../../../../sim/store/defaults.js';
+import { recordRun } from '../../../../sim/store/system.js';
+import { tellFailure } from '../../../../sim/story/failure.js';
+import { formatTrace, type TraceLine } from '../../../../sim/trace/record.js';
 
 const storm = scenarioOf('calm', 1);
 const scenario = {

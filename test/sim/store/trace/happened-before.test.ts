@@ -1,12 +1,8 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  buildTimeline,
-  findCauses,
-  happenedBefore,
-  vectorClocks,
-  type Causes,
-} from '../../../../sim/index.js';
+import { buildTimeline } from '../../../../sim/store/defaults.js';
+import { findCauses, type Causes } from '../../../../sim/trace/causes.js';
+import { happenedBefore, vectorClocks } from '../../../../sim/trace/happened-before.js';
 import { recorded, shortStorm } from '../../support/recorded.js';
 import { runs } from '../../../support/tiers.js';
 

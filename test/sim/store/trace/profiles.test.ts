@@ -1,15 +1,10 @@
 /** The traces that `sim` writes replay, whatever clients and faults a profile has. */
 
 import { expect, it } from 'vitest';
-import {
-  formatTrace,
-  parseTrace,
-  profileNames,
-  recordRun,
-  replayTrace,
-  scenarioOf,
-  type KeyValueScenario,
-} from '../../../../sim/index.js';
+import { parseTrace, replayTrace, scenarioOf, type KeyValueScenario } from '../../../../sim/index.js';
+import { profileNames } from '../../../../sim/store/profiles/services.js';
+import { recordRun } from '../../../../sim/store/system.js';
+import { formatTrace } from '../../../../sim/trace/record.js';
 import { runs } from '../../../support/tiers.js';
 
 const CALM_AT_MS = 1_200;

@@ -1,21 +1,18 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { createNode, type NodeMachine } from '../../../../core/index.js';
 import {
-  formatTrace,
-  hashValue,
   parseTrace,
-  recordRun,
   replayTrace,
   run,
   stormScenario,
-  TRACE_FORMAT,
   type KeyValueScenario,
   type Parting,
   type Trace,
-  type TraceHeader,
-  type TraceLine,
 } from '../../../../sim/index.js';
-import type { TurnLine } from '../../../../sim/trace/record.js';
+import type { TraceHeader } from '../../../../sim/store/defaults.js';
+import { recordRun } from '../../../../sim/store/system.js';
+import { formatTrace, TRACE_FORMAT, type TraceLine, type TurnLine } from '../../../../sim/trace/record.js';
+import { hashValue } from '../../../../sim/trace/state-hash.js';
 import { long } from '../../../support/tiers.js';
 
 /** Seed 5 crashes nodes, and is short enough to be replayed many times. */

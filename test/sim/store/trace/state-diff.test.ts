@@ -1,28 +1,20 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { monotonicMs } from '../../../../core/index.js';
+import { addDeadline, type DeadlineHeap } from '../../../../core/collections/deadlines.js';
+import { emptyFifo, fifoPop, fifoPush } from '../../../../core/collections/fifo.js';
 import {
-  addDeadline,
-  emptyFifo,
   emptyOrderedMap,
-  emptyRadixArray,
-  fifoPop,
-  fifoPush,
   mapDelete,
   mapSet,
-  monotonicMs,
-  radixDelete,
-  radixSet,
-  type DeadlineHeap,
   type OrderedMap,
-} from '../../../../core/index.js';
-import {
-  buildTimeline,
-  diffStates,
-  hashValue,
-  nodeSubject,
-  tellDiff,
-  unfoldCollection,
-} from '../../../../sim/index.js';
+} from '../../../../core/collections/ordered-map.js';
+import { emptyRadixArray, radixDelete, radixSet } from '../../../../core/collections/radix-array.js';
+import { buildTimeline } from '../../../../sim/store/defaults.js';
+import { nodeSubject } from '../../../../sim/store/trace/node-subject.js';
+import { diffStates, tellDiff } from '../../../../sim/trace/state-diff.js';
+import { hashValue } from '../../../../sim/trace/state-hash.js';
+import { unfoldCollection } from '../../../../sim/trace/unfold.js';
 import { parsePath, pathTo, show, valueAt } from '../../../../sim/trace/show.js';
 import { recorded, shortStorm } from '../../support/recorded.js';
 

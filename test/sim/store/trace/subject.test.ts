@@ -1,22 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { monotonicMs, nodeId, wallMs, type Boot, type Step } from '../../../../core/index.js';
-import {
-  buildTimeline,
-  debugCommand,
-  findCauses,
-  nodeSubject,
-  openSession,
-  recordRun,
-  stateAt,
-  toShiViz,
-  toSpaceTime,
-  type AnyEffect,
-  type AnyEvent,
-  type AnyMachine,
-  type TraceHeader,
-  type TraceLine,
-  type TraceSubject,
-} from '../../../../sim/index.js';
+import { buildTimeline, type TraceHeader } from '../../../../sim/store/defaults.js';
+import { recordRun } from '../../../../sim/store/system.js';
+import { nodeSubject } from '../../../../sim/store/trace/node-subject.js';
+import type { AnyEffect, AnyEvent, AnyMachine } from '../../../../sim/trace/any-machine.js';
+import { findCauses } from '../../../../sim/trace/causes.js';
+import { command as debugCommand } from '../../../../sim/trace/debugger.js';
+import { openSession } from '../../../../sim/trace/debugger/session.js';
+import { toShiViz } from '../../../../sim/trace/export/shiviz.js';
+import { toSpaceTime } from '../../../../sim/trace/export/space-time.js';
+import type { TraceLine } from '../../../../sim/trace/record.js';
+import type { TraceSubject } from '../../../../sim/trace/subject.js';
+import { stateAt } from '../../../../sim/trace/timeline.js';
 import { foldStep } from '../../../../sim/trace/recorder.js';
 import { shortStorm } from '../../support/recorded.js';
 

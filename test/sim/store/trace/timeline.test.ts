@@ -1,18 +1,16 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { replayTrace, type Trace } from '../../../../sim/index.js';
+import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { hashValue } from '../../../../sim/trace/state-hash.js';
 import {
-  buildTimeline,
-  hashValue,
   lastLine,
   lastOfNode,
   momentAt,
   nextOfNode,
-  replayTrace,
   stateAt,
   stateBefore,
-  type Timeline,
-  type Trace,
-} from '../../../../sim/index.js';
+} from '../../../../sim/trace/timeline.js';
 import { recorded, shortStorm } from '../../support/recorded.js';
 import { runs } from '../../../support/tiers.js';
 

@@ -1,7 +1,8 @@
 /** Calls of our own client that arrive at a fixed rate, whether or not earlier ones have been answered. */
 
 import { createClient, type ApplicationClient } from '../../../../runtime-node/client/index.js';
-import { drawBelow, streamOf } from '../../../../sim/index.js';
+import { drawBelow } from '../../../../sim/index.js';
+import { streamOf } from '../../../../sim/world/chance.js';
 import { pause } from '../inject.js';
 import { CALL_KINDS, type CallKind, type Calls, type Measured } from './laws.js';
 

@@ -4,7 +4,8 @@
  */
 
 import type { RealCluster } from '../../../integration/real-cluster.js';
-import { drawOne, streamOf } from '../../../../sim/index.js';
+import { drawOne } from '../../../../sim/index.js';
+import { streamOf } from '../../../../sim/world/chance.js';
 import { pause } from '../inject.js';
 import type { MixedLoad } from '../load.js';
 import { createCallers } from './calls.js';

@@ -1,6 +1,8 @@
 /** The driver over a client's port, with names and shapes translated from those of REST: into this process, or over HTTP. */
 
-import { COMMIT_REFUSALS, TRANSACTION_PRIORITIES, type Revision } from '../../../../../core/index.js';
+import type { Revision } from '../../../../../core/index.js';
+import { COMMIT_REFUSALS } from '../../../../../core/machine/commit-refusal.js';
+import { TRANSACTION_PRIORITIES } from '../../../../../core/transactions/calls.js';
 import { createHttpPort } from '../../../../../runtime-node/client/http-port.js';
 import { persist } from '../../../../../runtime-node/client/retry-policy.js';
 import type {

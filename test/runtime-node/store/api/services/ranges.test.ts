@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { partitionOfKeySpace } from '../../../../../core/index.js';
+import { partitionOfKeySpace } from '../../../../../core/keys/partition-of-key.js';
 import type { Driver, Fields } from './driver.js';
 import { PROTOCOLS, freshName, PARTITIONS, startService, type Service } from './start.js';
 

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { logIndex, monotonicMs, nodeId, term, type Stored } from '../../../../../core/index.js';
+import { logIndex, monotonicMs, nodeId, term } from '../../../../../core/index.js';
+import type { Stored } from '../../../../../core/messages/disk.js';
 import { createDurableView, noteChange } from '../../../../../sim/store/check/raft/durable-view.js';
 import {
   createGroupHistory,

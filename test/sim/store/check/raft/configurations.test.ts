@@ -6,8 +6,8 @@ import {
   type Configuration,
   type Entry,
   type PartitionState,
-  type PlacedConfiguration,
 } from '../../../../../core/index.js';
+import type { PlacedConfiguration } from '../../../../../core/raft/configuration.js';
 import { appendEntry } from '../../../../../core/raft/log.js';
 import {
   checkConfigurations,

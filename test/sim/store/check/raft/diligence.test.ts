@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { fifoFrom, logIndex, monotonicMs, nodeId, term, writeNumber } from '../../../../../core/index.js';
+import { logIndex, monotonicMs, nodeId, term, writeNumber } from '../../../../../core/index.js';
+import { fifoFrom } from '../../../../../core/collections/fifo.js';
 import {
   checkAsks,
   checkAwake,

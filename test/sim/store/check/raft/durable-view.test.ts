@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { simpleConfiguration } from '../../../../../core/raft/configuration.js';
-import { logIndex, nodeId, term, type Stored, type StorageChange } from '../../../../../core/index.js';
+import { logIndex, nodeId, term, type StorageChange } from '../../../../../core/index.js';
+import type { Stored } from '../../../../../core/messages/disk.js';
 import {
   createDurableView,
   durableTermAt,

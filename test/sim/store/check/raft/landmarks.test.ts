@@ -1,11 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import {
-  logIndex,
-  radixSet,
-  term,
-  type PartitionState,
-  type RaftMessage,
-} from '../../../../../core/index.js';
+import { logIndex, term, type PartitionState, type RaftMessage } from '../../../../../core/index.js';
+import { radixSet } from '../../../../../core/collections/radix-array.js';
 import type { Raft } from '../../../../../sim/store/check/raft/group-history.js';
 import {
   createCoveragePoints,

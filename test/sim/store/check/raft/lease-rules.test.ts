@@ -1,7 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
-  emptyFifo,
-  fifoFrom,
   groupId,
   logIndex,
   monotonicMs,
@@ -10,6 +8,7 @@ import {
   type PartitionState,
   type RaftMessage,
 } from '../../../../../core/index.js';
+import { emptyFifo, fifoFrom } from '../../../../../core/collections/fifo.js';
 import { createGroupHistory, type GroupHistory } from '../../../../../sim/store/check/raft/group-history.js';
 import {
   createLeaseRules,

@@ -1,16 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import {
-  emptyRadixArray,
-  logIndex,
-  nodeId,
-  radixSet,
-  term,
-  type NodeEvent,
-  type NodeId,
-  type NodeState,
-  type Rest,
-  type Turn,
-} from '../../../../../core/index.js';
+import { logIndex, nodeId, term, type NodeEvent, type NodeId, type Turn } from '../../../../../core/index.js';
+import { emptyRadixArray, radixSet } from '../../../../../core/collections/radix-array.js';
+import type { NodeState } from '../../../../../core/node/state.js';
+import type { Rest } from '../../../../../core/raft/state.js';
 import type { Raft } from '../../../../../sim/store/check/raft/group-history.js';
 import {
   checkLevel,

@@ -1,16 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { simpleConfiguration } from '../../../../../core/raft/configuration.js';
-import {
-  emptyFifo,
-  fifoPush,
-  logIndex,
-  monotonicMs,
-  nodeId,
-  radixSet,
-  radixSlice,
-  term,
-  writeNumber,
-} from '../../../../../core/index.js';
+import { logIndex, monotonicMs, nodeId, term, writeNumber } from '../../../../../core/index.js';
+import { emptyFifo, fifoPush } from '../../../../../core/collections/fifo.js';
+import { radixSet, radixSlice } from '../../../../../core/collections/radix-array.js';
 import type { ReadRound } from '../../../../../core/raft/read-state.js';
 import { noteChange } from '../../../../../sim/store/check/raft/durable-view.js';
 import { checkLeadership } from '../../../../../sim/store/check/raft/state-rules.js';

@@ -1,16 +1,10 @@
 /** The store's machine with one planted bug, to show that a run finds it. */
 
-import {
-  createNode,
-  radixForEach,
-  radixSet,
-  type GroupState,
-  type NodeEffect,
-  type NodeMachine,
-  type NodeMessage,
-  type NodeOptions,
-  type NodeState,
-} from '../../../../../core/index.js';
+import { createNode, type NodeMachine, type NodeOptions } from '../../../../../core/index.js';
+import { radixForEach, radixSet } from '../../../../../core/collections/radix-array.js';
+import type { NodeMessage } from '../../../../../core/messages/node-message.js';
+import type { NodeEffect } from '../../../../../core/node/host.js';
+import type { GroupState, NodeState } from '../../../../../core/node/state.js';
 import { run, stormScenario, type KeyValueScenario } from '../../../../../sim/index.js';
 
 export type Turn = Parameters<NodeMachine['step']>[1];
