@@ -1,6 +1,19 @@
 /** The description of a setting, and the defaults for the host of any machine. */
 
 export interface Tunable {
+  /** The heading under which the reference lists it. */
+  readonly section:
+    | 'Raft and clocks'
+    | 'Snapshots'
+    | 'History'
+    | 'Memory and disk'
+    | 'Requests'
+    | 'Entities'
+    | 'Transactions'
+    | 'Placement'
+    | 'Key ranges'
+    | 'Watches'
+    | 'Client port';
   readonly default: number;
   /** The smallest value that makes sense; all are whole numbers. */
   readonly least: number;

@@ -12,26 +12,10 @@ const KAHUNA: Readonly<Record<string, number | undefined>> = {
   ...KAHUNA_LIMITS.tuning,
 };
 
-/** The first topic whose pattern matches the name has the setting. */
-const TOPICS: readonly (readonly [title: string, names: RegExp])[] = [
-  [
-    'Raft and clocks',
-    /^(heartbeat|election|lease|readFallback|quiesce|expiry)|Clock|Append|InflightBytes|Uncommitted|Promotion/,
-  ],
-  ['Snapshots', /snapshot|keep(Entries|Bytes)|Chunks/i],
-  ['History', /Revision|DeadEntries|^max\w*Hold/],
-  ['Memory and disk', /InMemory|^separate|ValueReads|disk/i],
-  ['Transactions', /transaction|Session|Scripts|intent|Blocked|Commits|LostLocks|Slots|priority|Admission/i],
-  ['Key ranges', /^range|Partitions/],
-  ['Placement', /placement|replica|balance|deadNode|drain|loadReport|leadersTogether/i],
-  ['Watches', /^(watch|historyHold)/],
-];
-const OTHER_OF_NODE = 'Requests';
-const OTHER_OF_PORT = 'Client port';
 const KAHUNA_TITLE = 'Request limits of Kahuna';
 
 export function settingsPage(): string {
-  const titles = [...TOPICS.map(([title]) => title), OTHER_OF_NODE, OTHER_OF_PORT];
+  const titles = [...new Set(Object.values(SETTINGS).map(({ section }) => section))];
   return page('Settings', [
     '`--set name=number` of `serve` and `up` changes a setting. In a program, `startServer` takes those of the client port, ' +
       'of watches and `maxHoldLeaseMs` in `limits`, and the others in `tuning`. All values are whole numbers, and times are in milliseconds.',
@@ -41,7 +25,7 @@ export function settingsPage(): string {
       table(
         ['Setting', 'Default', 'Range', 'Meaning'],
         Object.entries(SETTINGS)
-          .filter(([name]) => topicOf(name) === title)
+          .filter(([, { section }]) => section === title)
           .map(rowOf),
       ),
     ]),
@@ -52,11 +36,6 @@ export function settingsPage(): string {
       Object.entries(KAHUNA).map(([name, value = 0]) => [code(name), amount(name, value)]),
     ),
   ]);
-}
-
-function topicOf(name: string): string {
-  const topic = TOPICS.find(([, names]) => names.test(name));
-  return topic?.[0] ?? (name in NODE_TUNING ? OTHER_OF_NODE : OTHER_OF_PORT);
 }
 
 function rowOf([name, setting]: readonly [string, Tunable]): readonly string[] {
