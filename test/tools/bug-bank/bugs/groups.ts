@@ -76,7 +76,7 @@ export const GROUPS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'one-log-for-all-groups',
       '`replicatedLog` compares the logs of different groups',
-      edit('sim/system/properties.ts', '...(world.groups && { groups: world.groups }),', ''),
+      edit('sim/system/cluster-watch.ts', '...(world.groups && { groups: world.groups }),', ''),
     ),
     bug(
       'operator-goes-on',

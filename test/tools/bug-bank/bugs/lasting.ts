@@ -88,7 +88,7 @@ export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'eventually-holds-for-a-moment',
       'one true moment is enough while a fault lasts',
-      edit('sim/system/properties.ts', 'mostUs, staysForPaces * paceUs', 'mostUs, 0 * staysForPaces'),
+      edit('sim/system/liveness.ts', 'mostUs, staysForPaces * paceUs', 'mostUs, 0 * staysForPaces'),
     ),
     bug(
       'law-fails-unpromised',
