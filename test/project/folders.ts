@@ -83,5 +83,8 @@ export const CLIENT_MAY_LOAD: readonly string[] = [
     'core',
     `${CORE_FRAMEWORK} keys operations entities workflows script partition placement transactions watches wire`,
   ),
-  ...under('runtime-node', 'libraries/blake3.ts support tls protocol client'),
+  ...under(
+    'runtime-node',
+    'libraries/blake3.ts libraries/encoding.ts libraries/string-width.ts support tls protocol client',
+  ),
 ];

@@ -41,12 +41,19 @@ const fromSources: Plugin = {
       : null,
 };
 
+/** In `dist`, a library is already bundled for Node, and no longer shows whose licence it needs. */
+const unbundled: Plugin = {
+  name: 'unbundled',
+  resolveId: (id) =>
+    id.includes('../libraries/') ? join(SOURCES, '../../libraries', basename(id).replace(/js$/, 'ts')) : null,
+};
+
 async function bundle(entry: string, plugin: Plugin, define: Record<string, string> = {}): Promise<string> {
   const build = await rolldown({
     input: join(BUILT, 'browser', entry),
     platform: 'browser',
     transform: { define },
-    plugins: [plugin],
+    plugins: [unbundled, plugin],
   });
   const [{ code, moduleIds }] = (await build.generate({ format: 'iife', minify: true })).output;
   await build.close();
