@@ -57,6 +57,9 @@ const WITH_TWO: readonly Files[] = [
   { 'app.json': '{ "formation": { "web": { "quantity": 2 } } }', Procfile: 'web: npm start' },
   { 'railway.json': '{ "deploy": { "numReplicas": 2 } }' },
   { 'railway.toml': '[deploy]\nnumReplicas = 2' },
+  { 'railway.toml': 'deploy = { numReplicas = 2 }' },
+  { 'railway.toml': '[deploy]\nstartCommand = """\nnode server.js"""\nnumReplicas = 2' },
+  { 'fly.toml': '[[services]]\nmin_machines_running = 2\n[[services]]\nmin_machines_running = 0' },
 ];
 
 it.each(WITH_TWO)('the service has two replicas with %j', (files) => {

@@ -298,8 +298,8 @@ describe('a file for psql', () => {
 
 it('settings give back the values that were written', () => {
   const property = fc.property(fc.string(), fc.constantFrom('git', 'toml'), (value, format) => {
-    const text = `# c\n[a "b"]\n k = ${JSON.stringify(value)} # c\nl = [\n "x",\n "y" ]`;
-    expect(Object.fromEntries(settingsOf(text, format))).toEqual({ 'a.b.k': value, 'a.b.l': 'x,y' });
+    const text = `# c\n[${format === 'git' ? 'a "b"' : 'a.b'}]\n k = ${JSON.stringify(value)} # c\n`;
+    expect(Object.fromEntries(settingsOf(text, format))).toEqual({ 'a.b.k': value });
   });
   fc.assert(property, OFTEN);
 });
@@ -336,4 +336,11 @@ describe('a comment that begins with "Down migration"', () => {
   ])('is unclear in %j', (text) => {
     expect(() => read({ '1_a.sql': text })).toThrow('1_a.sql:2 may begin a down migration');
   });
+});
+
+it('TOML may have lists, inline tables and long numbers, and an error quotes none of it', () => {
+  const settings = settingsOf('a = { l = [\n"x",\n"y" ], n = 9007199254740993 }', 'toml');
+
+  expect(Object.fromEntries(settings)).toEqual({ 'a.l': 'x,y', 'a.n': '9007199254740993' });
+  expect(() => settingsOf('password = "hunter2"\nb = ?', 'toml')).toThrow(/^2: [^\n]*$/);
 });

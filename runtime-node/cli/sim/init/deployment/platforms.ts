@@ -1,9 +1,9 @@
 /** Reads the processes of hosting platforms. */
 
-import { sectionOf, settingsOf } from '../../../../simulator/databases/postgres/migrations/settings.js';
+import { readToml } from '../../../../simulator/databases/postgres/migrations/settings.js';
 import { fieldsOf } from '../packages.js';
 import { readYaml } from '../yaml.js';
-import { countAt, listAt, textAt, type Declaration } from './declaration.js';
+import { commandOf, countAt, listAt, textAt, valueAt, type Declaration } from './declaration.js';
 
 export function readProcfile(text: string): readonly Declaration[] {
   return [...text.matchAll(/^([\w-]+):(.+)/gm)].map(([, name = '', command = '']) => ({
@@ -24,27 +24,25 @@ export function readAppJson(text: string): readonly Declaration[] {
   }));
 }
 
+/** The processes that get requests, unless a service names others. */
+const FLY_WEB = ['app', 'web'];
+
 export function readFly(text: string): readonly Declaration[] {
-  const settings = settingsOf(text.replace(/^[ \t]*\[(\[.*\])\]/gm, '$1'), 'toml');
-  const service = Object.fromEntries([
-    ...sectionOf(settings, 'services'),
-    ...sectionOf(settings, 'http_service'),
-  ]);
-  // The reader of settings skips a line that it cannot parse.
-  if (/^\s*min_machines_running\b/m.test(text) && !/^\d+$/.test(service['min_machines_running'] ?? ''))
-    throw new SyntaxError('min_machines_running is not a number of a service');
-  const processes = sectionOf(settings, 'processes');
-  const image = settings.get('build.image');
+  const app = readToml(text);
+  const services = [...listAt(app, 'services'), ...listAt(app, 'http_service')];
+  const processes = Object.entries(fieldsOf(valueAt(app, 'processes')));
+  const image = textAt(app, 'build.image');
   return (processes.length > 0 ? processes : [['app', ''] as const]).map(([name, command]) => {
-    const serves = (service['processes'] ?? 'app,web').split(',').includes(name);
+    const own = services.filter((service) =>
+      [valueAt(service, 'processes') ?? FLY_WEB].flat().includes(name),
+    );
+    const counts = own.map((service) => countAt(service, 'min_machines_running'));
     return {
       name,
-      command,
-      serves,
-      replicas: serves ? countAt(service, 'min_machines_running') : 1,
-      ...(image === undefined
-        ? { context: '.', dockerfile: settings.get('build.dockerfile') ?? '' }
-        : { image }),
+      command: commandOf(command),
+      serves: services.length > 0 ? own.length > 0 : FLY_WEB.includes(name),
+      replicas: Math.max(1, ...counts),
+      ...(image === '' ? { context: '.', dockerfile: textAt(app, 'build.dockerfile') } : { image }),
     };
   });
 }
@@ -75,7 +73,7 @@ export function readRailwayJson(text: string): readonly Declaration[] {
 }
 
 export function readRailwayToml(text: string): readonly Declaration[] {
-  return [ofRailway(Object.fromEntries(sectionOf(settingsOf(text, 'toml'), 'deploy')))];
+  return [ofRailway(valueAt(readToml(text), 'deploy'))];
 }
 
 function ofRailway(deploy: unknown): Declaration {
