@@ -278,6 +278,31 @@ it('the port of --port stays, and the service is told of it', async () => {
   expect(text).toContain("SHOP_PORT: '3000'");
 });
 
+it('the variable for the port of another service does not get the own port', async () => {
+  const { guess } = await trial(
+    { 'server.js': 'call(process.env.TOKENS_PORT)', '.env.example': 'TOKENS_PORT=4100' },
+    (each) => ('TOKENS_PORT' in envOf(each) ? WORKS : { variables: { TOKENS_PORT: false } }),
+  );
+
+  expect(envOf(guess)).toMatchObject({ PORT: '3000', TOKENS_PORT: '4100' });
+});
+
+it('the trial finds the own port in a variable with an unusual name', async () => {
+  const { guess } = await trial(
+    { 'server.js': 'app.listen(process.env.SHOP_PORT)', '.env.example': 'SHOP_PORT=4100' },
+    (each) => {
+      const port = Number(envOf(each)['SHOP_PORT'] ?? 0);
+      return {
+        ...(port === each.port.number && WORKS),
+        listens: [{ port: port || 40_000, isChosen: port > 0 }],
+        variables: { SHOP_PORT: port > 0 },
+      };
+    },
+  );
+
+  expect(envOf(guess)['SHOP_PORT']).toBe(String(guess.port.number));
+});
+
 it('faults last longer for a service that starts slowly', async () => {
   const { text } = await trial({}, () => ({ ...WORKS, readyMs: 30_000 }));
 

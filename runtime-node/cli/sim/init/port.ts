@@ -1,7 +1,6 @@
 /** The port on which a service listens, as far as its files show it. The trial takes that of its `listen`, if that differs. */
 
 import type { Project } from './project.js';
-import { isOwnPort } from './variables.js';
 
 export interface Port {
   readonly number: number;
@@ -25,12 +24,9 @@ export function guessPort(
   given: number | undefined,
 ): Port {
   const { start, source } = entry;
-  const names = Object.keys({ ...start.env, ...own, ...examples }).filter(isOwnPort);
-  // A variable with an unusual name could hold the port of any other server. So it is taken only if it is the only port variable
-  // that the code reads.
-  const read = names.filter((name) => code.includes(name));
+  // A variable with another name can hold the port of any server. Only the trial shows whether the service listens there.
   const name =
-    names.find((each) => USUAL_NAME.test(each)) ?? (read.length === 1 ? read[0] : undefined) ?? 'PORT';
+    Object.keys({ ...start.env, ...own, ...examples }).find((each) => USUAL_NAME.test(each)) ?? 'PORT';
   const candidates: readonly Candidate[] = [
     [given, '--port'],
     [

@@ -283,7 +283,7 @@ function* giveVariables(round: Round): Iterable<Correction> {
   );
   for (const names of [[...missed, ...unset.filter((name) => project.code.includes(name))], missed, unset]) {
     const added = [...new Set(names)].flatMap((name) => {
-      const value = isOwnPort(name) ? String(guess.port.number) : exampleValue(project, name);
+      const value = exampleValue(project, name) ?? (isOwnPort(name) ? String(guess.port.number) : undefined);
       return value === undefined ? [] : [[name, value] as const];
     });
     if (added.length > 0)
