@@ -193,6 +193,23 @@ it('neither a service, its children nor its schema can change another database o
   expect(await rowsOf('table kept', 'tenant')).toEqual([{ n: 1 }]);
 });
 
+it('a script creates any extension, but its role cannot call a function of it that has effects', () => {
+  const { node, write } = exported(
+    lostUpdate(''),
+    `CREATE EXTENSION IF NOT EXISTS pg_stat_statements WITH SCHEMA public; create extension dblink;
+    create extension moddatetime schema "public"; create extension earthdistance cascade;
+    create trigger touch before update on a for each row execute function moddatetime(at);
+    select ll_to_earth(0, 0); create extension pgcrypto; select gen_salt('md5')`,
+  );
+  write('reach.sql', `select dblink_exec('${process.env['DATABASE_URL']}', 'delete from a')`);
+
+  expect(node([SCRIPT])).toEqual({ status: 1, text: expect.stringContaining('The bug shows') });
+  expect(node([SCRIPT, 'reach.sql'])).toEqual({
+    status: 2,
+    text: expect.stringMatching(/needs rights beyond its database.*function dblink_exec/),
+  });
+});
+
 it('a script has a setting of the schema without its private value, and says what it lacks', () => {
   const { node, cwd } = exported(
     `if ((await q('show app.key'))[0]['app.key'] !== process.env.KEY) throw 401; ${lostUpdate('')}`,

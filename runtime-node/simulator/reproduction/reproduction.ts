@@ -84,7 +84,7 @@ export function reproductionOf(system: AnySystem, scenario: Scenario, systemFile
   const numbered = (pairs: readonly (readonly [string, string | undefined])[], kind: string): PrivateValues =>
     new Map(pairs.map(([name, value = ''], place) => [`${name.replace(/\W/g, '_')}~${kind}${place}`, value]));
   const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() === true;
-  const ofSystem = isFile(systemFile) ? localFilesOf(resolve(systemFile), true).map(({ path }) => path) : [];
+  const ofSystem = isFile(systemFile) ? localFilesOf(resolve(systemFile)).map(({ path }) => path) : [];
   // All that the script holds passes this filter. Only stand-ins and the syntax of patterns are added later.
   const { data, variables } = withStandIns(
     { about: `${suspect.property}: ${suspect.place}\n${suspect.text}`, finding },
@@ -99,7 +99,7 @@ export function reproductionOf(system: AnySystem, scenario: Scenario, systemFile
         OWN_WORDS,
         recorded === undefined ? '' : readFileSync(surroundings.file, 'utf8'),
         ...own.map(({ code }) => code),
-        ...database.schema.map((sql) => sql.replace(/--.*|'(?:[^']|'')*'|(\$\w*\$)[^]*?\1/g, ' ')),
+        ...database.schema.map(({ sql }) => sql.replace(/--.*|'(?:[^']|'')*'|(\$\w*\$)[^]*?\1/g, ' ')),
       ].join('\n'),
       written: [...ofSystem, ...files.filter(isFile)].map((path) => readFileSync(path, 'utf8')).join('\n'),
     },
@@ -125,9 +125,10 @@ function postgresAmong(
     throw new NotCovered('a script has exactly one Postgres');
   if (cluster.prepare.length > 0)
     throw new NotCovered('a program makes its tables (`prepare`). Give `postgres` a dump as its `schema`');
-  const extensions = cluster.extensions.map(
-    (name) => `create extension if not exists ${identifier(name)} cascade`,
-  );
+  const extensions = cluster.extensions.map((extension) => ({
+    sql: `create extension if not exists ${identifier(extension)} cascade`,
+    extension,
+  }));
   return {
     database: first[0],
     schema: [...extensions, ...schemaOf(cluster.schema, cluster.database)],

@@ -11,13 +11,21 @@ it("a script's schema has no other role, and keeps the settings", () => {
     schema(
       `create role a; drop database shop; ALTER DATABASE "shop" SET timezone = 'UTC'; alter table t owner to a; alter table t drop role`,
     ),
-  ).toEqual(["alter database this set timezone = 'UTC'", 'alter table t drop role']);
+  ).toEqual([{ sql: "alter database this set timezone = 'UTC'" }, { sql: 'alter table t drop role' }]);
   expect(
     schema(
       `ALTER ROLE a IN DATABASE shop SET "role" = 'b'; ALTER ROLE a IN DATABASE shop SET search_path = b`,
     ),
-  ).toEqual(['alter database this set search_path = b']);
+  ).toEqual([{ sql: 'alter database this set search_path = b' }]);
   expect(() => schema('create policy own on t using (true)')).toThrow('may need roles');
+});
+
+it.each([
+  'create extension vector',
+  'CREATE /* a */ EXTENSION\n IF NOT EXISTS "vector" SCHEMA "a b"',
+  'create extension VECTOR cascade',
+])('the extension of %j is known', (sql) => {
+  expect(schema(sql)).toEqual([{ sql, extension: 'vector' }]);
 });
 
 it('a private value gets one stand-in in all its forms, and a published one stays', () => {

@@ -19,7 +19,7 @@ export interface Reproduction {
   /** The host under which the service knows its Postgres. */
   readonly database: string;
   readonly outside: Readonly<Record<string, readonly OutsideAnswer[]>>;
-  readonly schema: readonly string[];
+  readonly schema: readonly SchemaStatement[];
   readonly tables: readonly Table[];
   /** The next value of each sequence, by its quoted name. */
   readonly sequences: Readonly<Record<string, string>>;
@@ -65,6 +65,12 @@ export interface OutsideAnswer {
   readonly body?: unknown;
   /** Whether calls count as state, and whether equal ones count once. */
   readonly counts: 'each' | 'once' | 'no';
+}
+
+export interface SchemaStatement {
+  readonly sql: string;
+  /** The name of the extension that it creates. */
+  readonly extension?: string;
 }
 
 export interface Table {

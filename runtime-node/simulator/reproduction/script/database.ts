@@ -1,7 +1,8 @@
 /**
  * Makes, fills and reads the script's own database. It runs on somebody's real server, so nothing may reach beyond that database.
  * Postgres ensures that: the schema, the rows and the service log in as a temporary role that owns the database and has no other
- * right. `set role` would not do, because a session can undo it. Of the schema, the superuser runs only `FOR_SUPERUSER`.
+ * right. `set role` would not do, because a session can undo it. The superuser only changes settings of that database, and
+ * creates the extensions that an owner may not create.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -11,9 +12,21 @@ import { resolve } from 'node:path';
 import type * as Pg from 'pg';
 import type { Reproduction, State, Table } from './data.js';
 
-/** An owner may not run these. They change a setting of the database, or add types and functions that stay inside it. */
-const FOR_SUPERUSER =
-  /^alter database this set |^create extension (if not exists )?"?(vector|postgis|earthdistance|moddatetime)"?( with schema \w+)?( cascade)?;?$/i;
+const SETTING = /^alter database this (?=set )/;
+const UNTRUSTED = 'select name, version from pg_available_extension_versions where superuser and not trusted';
+/**
+ * A function of such an extension can reach beyond the database, as `dblink_exec` does. One with effects is volatile. So the role
+ * may call none of those, unless it is a trigger, or SQL that runs with the role's own rights.
+ */
+const REVOKE_EFFECTS = `do $$ declare routine regprocedure; begin
+  for routine in select p.oid from pg_proc p
+    join pg_language l on l.oid = p.prolang
+    join pg_depend d on (d.classid, d.objid, d.deptype) = (p.tableoid, p.oid, 'e')
+    join pg_extension e on e.oid = d.refobjid
+    where (e.extname, e.extversion) in (${UNTRUSTED})
+      and p.provolatile = 'v' and p.prorettype <> 'trigger'::regtype and (p.prosecdef or not l.lanpltrusted)
+  loop execute format('revoke execute on routine %s from public', routine); end loop;
+end $$`;
 const PASSWORD = randomUUID();
 const NO_RIGHT = '42501';
 const NEEDS_SUPERUSER =
@@ -77,7 +90,11 @@ export async function loadSchema(
   name: string,
 ): Promise<Pg.Client> {
   const first = await connect(name);
-  for (const sql of schema) await (FOR_SUPERUSER.test(sql) ? asSuperuser(sql, name) : asOwner(sql, first));
+  const { rows: untrusted } = await admin.query<{ name: string }>(UNTRUSTED);
+  for (const { sql, extension } of schema) {
+    const needsSuperuser = SETTING.test(sql) || untrusted.some((each) => each.name === extension);
+    await (needsSuperuser ? asSuperuser(sql, name) : asOwner(sql, first));
+  }
   await first.end();
   // A new session has the settings that the schema has made.
   const db = await connect(name);
@@ -97,9 +114,13 @@ async function asOwner(sql: string, db: Pg.Client): Promise<void> {
 
 async function asSuperuser(sql: string, database: string): Promise<void> {
   const admin = await connect(undefined, undefined, database);
-  // A prepared statement cannot have a second one in its text.
-  const text = sql.replace(/^alter database this /, `alter database ${database} `);
-  await admin.query({ name: 'one', text }).finally(() => admin.end());
+  try {
+    // A prepared statement cannot have a second one in its text.
+    await admin.query({ name: 'one', text: sql.replace(SETTING, `alter database ${database} `) });
+    await admin.query(`set search_path = pg_catalog; ${REVOKE_EFFECTS}`);
+  } finally {
+    await admin.end();
+  }
 }
 
 /** @param run moves the sequences, so that new ids differ between runs. */

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { resolve } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseEnv } from 'node:util';
 import type { HttpRequest, RealProgram, Reproduction } from './data.js';
 
 const TIMEOUT_MS = { start: 300_000, request: 60_000 };
@@ -31,11 +32,10 @@ export function checkNeeds(program: RealProgram): void {
     throw new Error(`there is no ${join(cwd, entry)}. Build it, and run it in the folder of the service`);
   // Newer versions of Node run some TypeScript themselves.
   if (lacksTsx(program) && !Reflect.get(process.features, 'typescript')) throw new Error(INSTALL_TSX);
-  const saved = envFiles.map((file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '')).join('\n');
-  const unset = inherits.filter(
-    (name) =>
-      !(name in env || name in process.env || new RegExp(`^(export )?\\s*${name}\\s*=`, 'm').test(saved)),
-  );
+  const saved = envFiles
+    .filter((file) => fs.existsSync(file))
+    .map((file) => parseEnv(fs.readFileSync(file, 'utf8')));
+  const unset = inherits.filter((name) => ![env, process.env, ...saved].some((each) => name in each));
   if (unset.length > 0)
     throw new Error(
       `set ${unset.join(', ')} to values for tests. The script has none, because they may be private`,
