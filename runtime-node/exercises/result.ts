@@ -1,5 +1,6 @@
 /** A grade as data, and as text. */
 
+import { fillLines } from '../../sim/check/fill-lines.js';
 import { labelled } from '../../sim/story/rows.js';
 import { packageVersion } from '../support/version.js';
 import type { Exercise } from './exercise.js';
@@ -91,7 +92,7 @@ export function storyOf(stage: string, failure: StageFailure, told: string = rea
 
 /** Wraps a line so that it has at most 120 characters including its label, unless a single word is longer. */
 function wrapped(line: string): readonly string[] {
-  return line.match(/(?:^ *)?\S.{0,108}(?= |$)|\S+/g) ?? [''];
+  return fillLines(line.split(/(?<=\S) (?=\S)/), 109);
 }
 
 export function reasonText({ property, detail }: StageFailure): string {

@@ -1,14 +1,14 @@
 /** Columns of text, as wide as they need to be. */
 
-import { stripVTControlCharacters } from 'node:util';
+import { stringWidth } from '../libraries/string-width.js';
 
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = head.map((title, column) =>
-    Math.max(title.length, ...rows.map((row) => visibleLength(row[column] ?? ''))),
+    Math.max(stringWidth(title), ...rows.map((row) => stringWidth(row[column] ?? ''))),
   );
   const line = (cells: readonly string[]): string =>
     cells
-      .map((cell, column) => cell + ' '.repeat((widths[column] ?? 0) - visibleLength(cell)))
+      .map((cell, column) => padded(cell, widths[column] ?? 0))
       .join('  ')
       .trimEnd();
   return [head, ...rows].map((cells) => `${line(cells)}\n`).join('');
@@ -19,8 +19,9 @@ export function tables(...all: readonly TextTable[]): string {
   return all.flatMap(({ head, rows }) => (rows.length === 0 ? [] : table(head, rows))).join('\n');
 }
 
-function visibleLength(text: string): number {
-  return stripVTControlCharacters(text).length;
+/** Fills a text up to a number of the terminal's columns. A colour takes none, and a character such as 李 takes two. */
+export function padded(text: string, columns: number): string {
+  return text + ' '.repeat(Math.max(0, columns - stringWidth(text)));
 }
 
 export interface TextTable {

@@ -1,6 +1,7 @@
 /** The rows in which a failure report shows the steps of a run (its "story"), as data and as text. */
 
 import { assert } from '../../core/machine/assert.js';
+import { fillLines } from '../check/fill-lines.js';
 import { inUnits } from '../scenario/wording.js';
 
 /** A step, a fault, or a remark between steps. */
@@ -156,16 +157,8 @@ export function rowsText(
 
 /** Joins `parts` into lines of limited width. A part is never split, so that a reader can search the report for a value. */
 export function wrap(head: string, parts: readonly string[], indent: string): readonly string[] {
-  const lines: string[] = [];
-  let line = head;
-  parts.forEach((text, i) => {
-    const part = i < parts.length - 1 ? `${text};` : text;
-    if (i > 0 && line.length + 1 + part.length > WIDTH) {
-      lines.push(line);
-      line = indent + part;
-    } else line += i === 0 ? part : ` ${part}`;
-  });
-  return [...lines, line];
+  const [first = '', ...others] = parts.map((text, i) => (i < parts.length - 1 ? `${text};` : text));
+  return fillLines([head + first, ...others], WIDTH, indent);
 }
 
 const MAX_LABEL_CHARS = 11;

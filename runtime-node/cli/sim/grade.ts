@@ -12,6 +12,7 @@ import { grade } from '../../exercises/grade.js';
 import { firstFailureOf, type Mark } from '../../exercises/marks-table.js';
 import { NoGrade } from '../../exercises/no-grade.js';
 import { rowsOf } from '../../exercises/result.js';
+import { padded } from '../../support/table.js';
 import { nameText, printable } from '../../support/terminal.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
@@ -109,5 +110,5 @@ function lineOf(mark: Mark): string {
   const { points, maxPoints = '' } = mark.grade ?? {};
   const result =
     points === undefined ? '' : `${String(points).padStart(String(maxPoints).length)} of ${maxPoints}  `;
-  return `${result}${nameText(mark.student).padEnd(20)}  ${firstFailureOf(mark) ?? ''}`.trimEnd();
+  return `${result}${padded(nameText(mark.student), 20)}  ${firstFailureOf(mark) ?? ''}`.trimEnd();
 }

@@ -5,6 +5,7 @@
  * numbered at possible linearization points, which a line joins. The operations of which one would have to come next are red,
  * with the reasons beneath.
  */
+import { fillLines } from '../fill-lines.js';
 import type { CheckResult } from './check.js';
 import type { BlockedOperation, Counterexample, DescribedOperation } from './counterexample.js';
 import { quote } from './picture.js';
@@ -204,16 +205,7 @@ function number(value: number): string {
 }
 
 function wrapped({ text, isBad }: Note, letters: number): readonly Note[] {
-  const lines: Note[] = [];
-  let line = '';
-  for (const word of text.split(' ')) {
-    if (line !== '' && line.length + 1 + word.length > letters) {
-      lines.push({ text: line, isBad });
-      line = '';
-    }
-    line = line === '' ? word : `${line} ${word}`;
-  }
-  return [...lines, { text: line, isBad }];
+  return fillLines(text.split(' '), letters).map((line) => ({ text: line, isBad }));
 }
 
 /** Escapes text for XML. Characters that XML cannot hold become U+FFFD. */
