@@ -1,6 +1,6 @@
 /**
- * A pool of keep-alive connections, each with one request at a time. Node's own HTTP client costs three times as much, because it
- * handles all of HTTP. This client only sends short requests to a few nodes.
+ * A pool of keep-alive connections, each with one request at a time. It costs a third of the processor time of `node:http`, and
+ * about as much as `undici`. The rules for overload were tuned on it. Add no feature of HTTP here: take `undici` instead.
  */
 
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
