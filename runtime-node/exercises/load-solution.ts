@@ -72,7 +72,7 @@ export async function loadSolution(file: string): Promise<object> {
 }
 
 function filesOf(entry: string): readonly string[] {
-  return localFilesOf(realpathSync(entry), true).map(({ path }) => realpathSync(path));
+  return localFilesOf(realpathSync(entry)).map(({ path }) => realpathSync(path));
 }
 
 function urlOf(file: string): string {

@@ -3,7 +3,7 @@
  * a declared length is read up to the limit. In both cases the error states the limit.
  */
 
-import { isAscii, isUtf8 } from 'node:buffer';
+import { isAscii } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 
 import type { FastifyInstance } from 'fastify';
@@ -16,6 +16,7 @@ import { MIN_MOVED_BYTES, type AbortReason, type Transfer } from './transfers.js
 import { parsedJsonBytes } from './json-size.js';
 import { createLifter, NO_LARGE_STRINGS, type LargeStrings, type Lifter } from './large-strings.js';
 import { createPieces } from './pieces.js';
+import { decoderFor, encodingOf } from '../support/decode-text.js';
 import { BadRequest } from '../support/problem.js';
 
 export interface Bodies {
@@ -191,8 +192,8 @@ export function discardRest(request: IncomingMessage): void {
 }
 
 /** Whether the body begins with a UTF-16 byte order mark. */
-function isUtf16([first]: readonly Buffer[]): boolean {
-  return first !== undefined && (first[0] ?? 0) >= 0xfe;
+function isUtf16(chunks: readonly Buffer[]): boolean {
+  return encodingOf(Buffer.concat(chunks.slice(0, 2), 2)) !== 'utf-8';
 }
 
 /** Decodes the body. Files saved by editors may begin with a byte order mark, and may be UTF-16. */
@@ -201,20 +202,10 @@ function textOf(chunks: readonly Buffer[]): string {
   const body = chunks.length === 1 && first !== undefined ? first : Buffer.concat(chunks);
   // Node keeps large Latin-1 strings outside the heap.
   if (isAscii(body)) return body.toString('latin1');
-  if (body[0] === 0xff && body[1] === 0xfe) return decode('utf-16le', body);
-  if (body[0] === 0xfe && body[1] === 0xff) return decode('utf-16be', body);
-  if (!isUtf8(body)) throw new BadRequest('the body is not valid UTF-8');
-  const hasMark = body[0] === 0xef && body[1] === 0xbb && body[2] === 0xbf;
-  return body.toString('utf8', hasMark ? 3 : 0);
-}
-
-function decode(encoding: 'utf-16le' | 'utf-16be', body: Buffer): string {
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(body);
+    return decoderFor(body)(body, true);
   } catch {
-    throw new BadRequest(
-      `the body begins with the mark of ${encoding.toUpperCase()}, but is not valid in it`,
-    );
+    throw new BadRequest(`the body is not valid ${encodingOf(body).toUpperCase()}`);
   }
 }
 

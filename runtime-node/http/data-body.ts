@@ -24,7 +24,7 @@ const DIGITS_SHOWN = 40;
 
 function parse(body: string): unknown {
   try {
-    return readValue(body.replace(/^\uFEFF/, ''), DEEPEST);
+    return readValue(body, DEEPEST);
   } catch (error) {
     throw new BadRequest(`the body cannot be read: ${(error as Error).message}`);
   }

@@ -1,12 +1,12 @@
 /** Imports a file that a user names, and explains any problem with it. */
 
-import { isUtf8 } from 'node:buffer';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import * as nodeModule from 'node:module';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
+import { encodingOf } from '../support/decode-text.js';
 import { reasonOf } from '../support/reason.js';
 import { userFrameOf } from '../support/user-frame.js';
 import * as entryHooks from './entry-hooks.js';
@@ -53,7 +53,7 @@ export async function importFile(
 
 /** Whether Node can load the file without our hooks for TypeScript. */
 function isPlain({ path, bytes, isNamedExactly }: LocalFile): boolean {
-  return isNamedExactly && /\.[cm]?js$/.test(path) && isUtf8(bytes) && !bytes.subarray(0, 2).includes(0);
+  return isNamedExactly && /\.[cm]?js$/.test(path) && encodingOf(bytes) === 'utf-8';
 }
 
 function takeTypes(): void {

@@ -7,7 +7,8 @@ import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type * as GetTsconfig from 'get-tsconfig';
 import type * as PackageMaps from 'resolve-pkg-maps';
 
-import { decodeText } from '../support/decode-text.js';
+import { decodeLeniently } from '../support/decode-text.js';
+import { TsconfigFiles } from './tsconfig-files.js';
 
 export const TYPESCRIPT = /\.(?:[cm]?ts|tsx)$/;
 const CODE = /\.(?:[cm]?[jt]s|[jt]sx)$/;
@@ -15,7 +16,7 @@ const ENDINGS = ['.ts', '.tsx', '.js', '.jsx', '.json'];
 
 /** Loads packages on first use, because most users' systems are one JavaScript file and need no tsconfig. */
 const required = createRequire(import.meta.url);
-const tsconfigCache = new Map<string, unknown>();
+const tsconfigCache = new TsconfigFiles();
 
 const fileMatchers = new Map<string, readonly [GetTsconfig.TsConfigResult, GetTsconfig.FileMatcher][]>();
 
@@ -38,7 +39,7 @@ export function tsconfigOf(file: string): GetTsconfig.TsConfigResult | null {
         reference.path.endsWith('.json') ? '' : 'tsconfig.json',
       );
       try {
-        return { path, config: parseTsconfig(path) };
+        return { path, config: parseTsconfig(path, tsconfigCache) };
       } catch {
         // It may belong to a part that is not installed, such as a front end.
         return [];
@@ -119,7 +120,7 @@ function importsOfPackage(specifier: string, folder: string): readonly string[] 
     return dirname(folder) === folder ? [] : importsOfPackage(specifier, dirname(folder));
   try {
     const { resolveImports } = required('resolve-pkg-maps') as typeof PackageMaps;
-    const { imports } = JSON.parse(decodeText(readFileSync(manifest))) as {
+    const { imports } = JSON.parse(decodeLeniently(readFileSync(manifest))) as {
       imports: PackageMaps.PathConditionsMap;
     };
     return resolveImports(imports, specifier, ['node', 'import'])
@@ -170,31 +171,19 @@ const IMPORT = /\b(?:from|import|import\s*\(|require\s*\()\s*(["'`])([^"'`\n]+)\
 /**
  * The entry and the user's own files that it imports, directly or not. Imports are found by their text, so one with a computed name is
  * missed, and one in a comment counts.
- *
- * @throws Error that names a file which is no text.
  */
-export function localFilesOf(entry: string, isLenient = false): readonly LocalFile[] {
+export function localFilesOf(entry: string): readonly LocalFile[] {
   const isExact = new Map([[entry, true]]);
   const contents = new Map<string, Uint8Array>();
   for (const path of isExact.keys()) {
     const bytes = readFileSync(path);
     contents.set(path, bytes);
     if (!CODE.test(path)) continue;
-    for (const [, , specifier = ''] of sourceText(path, bytes, isLenient).matchAll(IMPORT)) {
+    for (const [, , specifier = ''] of decodeLeniently(bytes).matchAll(IMPORT)) {
       const file = localFileOf(specifier, path);
       if (file === undefined || (isInPackage(file) && !isInPackage(entry))) continue;
       isExact.set(file, isExact.get(file) !== false && file === resolve(dirname(path), specifier));
     }
   }
   return [...contents].map(([path, bytes]) => ({ path, bytes, isNamedExactly: isExact.get(path) === true }));
-}
-
-/** @param isLenient accepts bytes that are not UTF-8, as Node does. @throws Error that names the file. */
-export function sourceText(path: string, bytes: Uint8Array, isLenient = false): string {
-  try {
-    return decodeText(bytes);
-  } catch (error) {
-    if (isLenient) return new TextDecoder().decode(bytes);
-    throw new Error(`${path}: ${(error as Error).message}`, { cause: error });
-  }
 }

@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { decodeText } from '../support/decode-text.js';
+import { decodeLeniently } from '../support/decode-text.js';
 
 /** The folder and all above it, the nearest first. */
 export function foldersFrom(folder: string): readonly string[] {
@@ -14,7 +14,7 @@ export function manifestIn(folder: string): Readonly<Record<string, unknown>> | 
   const file = join(folder, 'package.json');
   if (!existsSync(file)) return undefined;
   try {
-    return { ...(JSON.parse(decodeText(readFileSync(file))) as object) };
+    return { ...(JSON.parse(decodeLeniently(readFileSync(file))) as object) };
   } catch (error) {
     throw new Error(`${file} is not valid JSON: ${(error as Error).message}`, { cause: error });
   }

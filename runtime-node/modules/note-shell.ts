@@ -2,8 +2,9 @@
 
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { decodeLeniently } from '../support/decode-text.js';
 import { KNOWN_VALUES } from '../support/private/known-values.js';
-import { localFilesOf, sourceText } from './local-imports.js';
+import { localFilesOf } from './local-imports.js';
 
 /** @param files the user's system file or test. What these, their imports or the command line spell out is no secret of the shell. */
 export function noteShell(files: readonly string[]): void {
@@ -16,8 +17,8 @@ export function noteShell(files: readonly string[]): void {
   for (const file of files.map((each) => resolve(each)))
     shell.noteCode(file, () =>
       orEmpty(() =>
-        localFilesOf(file, true)
-          .map(({ path, bytes }) => `${path}\n${sourceText(path, bytes, true)}`)
+        localFilesOf(file)
+          .map(({ path, bytes }) => `${path}\n${decodeLeniently(bytes)}`)
           .join('\n'),
       ),
     );

@@ -6,12 +6,12 @@
  * `register`.
  */
 
-import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
+import { decodeLeniently, encodingOf } from '../support/decode-text.js';
 import { compileTypes, mapComment } from './compile-types.js';
-import { isInPackage, isOurs, localFileOf, sourceText, TYPESCRIPT } from './local-imports.js';
+import { isInPackage, isOurs, localFileOf, TYPESCRIPT } from './local-imports.js';
 
 interface Context {
   readonly parentURL?: string | undefined;
@@ -57,11 +57,9 @@ export function load<Result>(
   if (file === undefined || !/\.(?:m?[jt]s|cts|[jt]sx|json)$/.test(file)) return next(url, context);
   const bytes = readFileSync(file);
   const isJson = file.endsWith('.json');
-  if (
-    isJson ? isRequired(context) : /\.m?js$/.test(file) && isUtf8(bytes) && !bytes.subarray(0, 2).includes(0)
-  )
+  if (isJson ? isRequired(context) : /\.m?js$/.test(file) && encodingOf(bytes) === 'utf-8')
     return next(url, context);
-  const text = sourceText(file, bytes);
+  const text = decodeLeniently(bytes);
   if (isJson && context.importAttributes?.['type'] === 'json')
     return { format: 'json', source: text, shortCircuit: true };
   const isCommon = file.endsWith('.cts');

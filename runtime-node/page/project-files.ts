@@ -5,8 +5,8 @@
 
 import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve, sep } from 'node:path';
-import { sourceText } from '../modules/local-imports.js';
 import { projectFolderOf, rootAbove } from '../modules/project-root.js';
+import { decodeLeniently } from '../support/decode-text.js';
 
 export const MAX_SOURCE_BYTES: number = 1_048_576;
 const CODE = /\.(?:[cm]?[jt]s|[jt]sx)$/;
@@ -44,7 +44,7 @@ export function readProjectFile(root: string, file: string): ProjectFile {
     if (!isOwnSource(root, real) || !stats.isFile()) return foreign;
     if (stats.size > MAX_SOURCE_BYTES)
       return refused(`is not shown, because it has more than ${MAX_SOURCE_BYTES / 1_048_576} MiB`);
-    const lines = sourceText(real, readFileSync(real), true).split(/\r\n|[\n\r\u2028\u2029]/);
+    const lines = decodeLeniently(readFileSync(real)).split(/\r\n|[\n\r\u2028\u2029]/);
     return { type: 'Read', path: real, lines, changedMs: stats.mtimeMs };
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

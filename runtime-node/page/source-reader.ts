@@ -31,7 +31,7 @@ export function createSourceReader({ systemFile, isNamedByUser, trace }: Viewed)
   const isNarrower = ofSystem.startsWith(join(here, sep)) && isOwnSource(here, system);
   const root = isNamedByUser || isNarrower ? ofSystem : here;
   const isOwn = (file: string): boolean => isOwnSource(root, file);
-  const imported = localFilesOf(system, true).map(({ path }) => realpathSync.native(path));
+  const imported = localFilesOf(system).map(({ path }) => realpathSync.native(path));
   const sinceTrace = trace && changesSince(trace, imported);
   const kept = new Map<string, ProjectFile>();
 

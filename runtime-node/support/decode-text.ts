@@ -1,11 +1,23 @@
-/** Text from bytes in UTF-8 or UTF-16. The browser page uses this too, so it imports no Node module. */
+/**
+ * The one place where a user's bytes become text. They are UTF-8, unless a byte order mark says UTF-16. The mark is left out.
+ * The browser page uses this too, so it imports no Node module.
+ */
+
+import { getBOMEncoding } from '../libraries/encoding.js';
 
 /** Just below the longest string of V8. */
 const MAX_TEXT_BYTES = 500 << 20;
 
+/** For bytes that become stored data or a secret, where none may be lost. @throws Error for a byte that is no text. */
 export function decodeText(bytes: Uint8Array): string {
   checkTextSize(bytes.length);
   return decoderFor(bytes)(bytes, true);
+}
+
+/** For logs, sources and settings. A byte that is no text becomes U+FFFD, as when Node loads a module. */
+export function decodeLeniently(bytes: Uint8Array): string {
+  checkTextSize(bytes.length);
+  return decoderFor(bytes, false)(bytes, true);
 }
 
 /** @throws Error for a file that is too large to be read. */
@@ -16,10 +28,10 @@ export function checkTextSize(bytes: number): void {
   );
 }
 
-/** Decodes a text piece by piece, in the encoding that its first two bytes show. It leaves out the byte order mark. */
-export function decoderFor(first: Uint8Array): (piece: Uint8Array, isLast: boolean) => string {
+/** Decodes a text piece by piece, in the encoding that its first two bytes show. */
+export function decoderFor(first: Uint8Array, fatal = true): (piece: Uint8Array, isLast: boolean) => string {
   const encoding = encodingOf(first);
-  const decoder = new TextDecoder(encoding, { fatal: true });
+  const decoder = new TextDecoder(encoding, { fatal });
   return (piece, isLast) => {
     try {
       return decoder.decode(piece, { stream: !isLast });
@@ -33,11 +45,6 @@ export function decoderFor(first: Uint8Array): (piece: Uint8Array, isLast: boole
   };
 }
 
-/** Shells on Windows write UTF-16 with a byte order mark. Without one, UTF-16 shows in the zero beside every ASCII character. */
-function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  const [first = 1, second = 1] = bytes;
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  if (first === 0xfe && second === 0xff) return 'utf-16be';
-  if (bytes.length < 2) return 'utf-8';
-  return first !== 0 && second === 0 ? 'utf-16le' : first === 0 && second !== 0 ? 'utf-16be' : 'utf-8';
+export function encodingOf(first: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+  return getBOMEncoding(first) ?? 'utf-8';
 }

@@ -1,4 +1,4 @@
-/** Text files as people save them: in UTF-8 or UTF-16, with a byte order mark or without. */
+/** Text files as people save them: in UTF-8, or in UTF-16 with a byte order mark. */
 
 import { readFileSync, statSync } from 'node:fs';
 import { Transform, type Readable } from 'node:stream';
@@ -10,9 +10,9 @@ import { checkTextSize, decoderFor, decodeText } from './decode-text.js';
  * @param file a path, or 0 for standard input.
  * @throws Error that names the encoding when it is neither UTF-8 nor UTF-16.
  */
-export function readTextFile(file: string | 0): string {
+export function readTextFile(file: string | 0, decode: typeof decodeText = decodeText): string {
   if (file !== 0) checkTextSize(statSync(file).size);
-  return decodeText(readFileSync(file));
+  return decode(readFileSync(file));
 }
 
 /**

@@ -5,7 +5,7 @@
 
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 
-import { decodeText } from '../support/decode-text.js';
+import { decodeLeniently } from '../support/decode-text.js';
 
 interface Block {
   readonly label: string;
@@ -72,7 +72,7 @@ const FOR_ANY_USE = Buffer.from('300830060604551d2500', 'hex');
 
 function blocksIn(bytes: Uint8Array): readonly Block[] {
   // Text around the blocks may be in any encoding.
-  const given = attempt(() => decodeText(bytes)) ?? Buffer.from(bytes).toString('latin1');
+  const given = decodeLeniently(bytes);
   const text = given.trimStart().startsWith('LS0tLS1')
     ? Buffer.from(given, 'base64').toString('latin1')
     : given;

@@ -13,6 +13,7 @@ import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../support/colours.js';
+import { decodeLeniently } from '../../support/decode-text.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { acceptOption, type AcceptFlag } from './accept-option.js';
 import { writeOutput } from '../../support/output-file.js';
@@ -141,7 +142,7 @@ function refuseMisfits({ model, level, initial, failedCas, svg }: CheckFlags, co
 
 function readText(file: string, command: Command): string {
   try {
-    return readTextFile(file === '-' ? 0 : file);
+    return readTextFile(file === '-' ? 0 : file, decodeLeniently);
   } catch (error) {
     return refuseArguments(command, `cannot read ${nameOf(file)}: ${reasonOf(error)}`);
   }

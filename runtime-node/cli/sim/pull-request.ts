@@ -43,7 +43,7 @@ export async function preparePullRequest(
 async function filesOf(system: AnySystem, file: string): Promise<readonly string[]> {
   // Other sweeps do not load the tester.
   const { inputsOf } = await import('../../simulator/comparison/sweep/changes/inputs.js');
-  const imported = existsSync(file) ? localFilesOf(resolve(file), true) : [];
+  const imported = existsSync(file) ? localFilesOf(resolve(file)) : [];
   return [...imported.map(({ path }) => path), ...inputsOf(system)];
 }
 

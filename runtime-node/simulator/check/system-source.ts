@@ -11,7 +11,8 @@ import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
-import { isInPackage, localFilesOf, sourceText } from '../../modules/local-imports.js';
+import { isInPackage, localFilesOf } from '../../modules/local-imports.js';
+import { decodeLeniently } from '../../support/decode-text.js';
 import type { Finding } from '../sweep/failure-files.js';
 import type { Task } from '../sweep/task.js';
 import type { WorkerSettings, WorkerWord } from '../sweep/worker.js';
@@ -67,7 +68,7 @@ function candidatesOf(callers: readonly string[], name: string): readonly string
 
 function importsOf(file: string): readonly { readonly path: string; readonly text: string }[] {
   try {
-    return localFilesOf(file).map(({ path, bytes }) => ({ path, text: sourceText(path, bytes) }));
+    return localFilesOf(file).map(({ path, bytes }) => ({ path, text: decodeLeniently(bytes) }));
   } catch {
     // Ignore a file whose imports cannot be read. The test runner may load files that the `wavetank` command cannot.
     return [];

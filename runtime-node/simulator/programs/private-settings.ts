@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { sourceText } from '../../modules/local-imports.js';
+import { decodeLeniently } from '../../support/decode-text.js';
 import { parseEnvFile } from '../../support/env-file.js';
 import { KNOWN_VALUES } from '../../support/private/known-values.js';
 import { isPath } from '../../support/private/shell-values.js';
@@ -67,7 +67,7 @@ function namesIn(folder: string): readonly string[] {
 
 function textOf(file: string): string {
   try {
-    return statSync(file).isFile() ? sourceText(file, readFileSync(file), true) : '';
+    return statSync(file).isFile() ? decodeLeniently(readFileSync(file)) : '';
   } catch {
     return '';
   }

@@ -7,7 +7,8 @@ import { NODE_PROGRAM_FAULTS } from '../../../sim/processes/protocol.js';
 import type { Monitor } from '../../../sim/processes/run-state.js';
 import type { ServiceFaultKind } from '../../../sim/scenario/fault.js';
 import { reasonOf } from '../../support/reason.js';
-import { localFilesOf, sourceText } from '../../modules/local-imports.js';
+import { localFilesOf } from '../../modules/local-imports.js';
+import { decodeLeniently } from '../../support/decode-text.js';
 import { IS_MAIN_REALM } from '../../support/realm.js';
 import { checkImports } from './loader/check-imports.js';
 import { codeAt, type Bundle } from './loader/code.js';
@@ -65,10 +66,10 @@ export async function program(file: string | URL, options: ProgramOptions = {}):
     }
   };
   const ownFiles = Object.fromEntries(
-    explained(() => localFilesOf(entry, true)).map((own) => [own.path, own.bytes]),
+    explained(() => localFilesOf(entry)).map((own) => [own.path, own.bytes]),
   );
   for (const [own, bytes] of Object.entries(ownFiles))
-    KNOWN_VALUES.publish(own, `${own}\n${sourceText(own, bytes, true)}`);
+    KNOWN_VALUES.publish(own, `${own}\n${decodeLeniently(bytes)}`);
   const made = programOf(codeAt(entry, { ownFiles }), options);
   // Skip the check if these options could supply modules, and under Jest, which has its own resolver.
   if (IS_MAIN_REALM && (options.replace ?? options.files ?? options.preload) === undefined)

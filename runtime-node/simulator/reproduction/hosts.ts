@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { localFilesOf, sourceText, TYPESCRIPT } from '../../modules/local-imports.js';
+import { localFilesOf, TYPESCRIPT } from '../../modules/local-imports.js';
 import { parseEnvFile } from '../../support/env-file.js';
 import { forwardsOf } from '../programs/forwarding.js';
 import { loadingSettings, realPathOf } from '../programs/loading-options.js';
@@ -12,6 +12,7 @@ import { OWN_ANSWERS_FILE } from '../programs/outside/mock-headers.js';
 import { parseRoute, type Route } from '../programs/outside/routes.js';
 import type { Program } from '../programs/program.js';
 import { projectFolderOf } from '../../modules/project-root.js';
+import { decodeLeniently } from '../../support/decode-text.js';
 import { FROM_SHELL, type StubResult } from '../requests/format.js';
 import { NotCovered } from './evidence.js';
 import type { OutsideAnswer, RealProgram } from './script/data.js';
@@ -65,10 +66,10 @@ export function realProgramOf(
       ([name, value]) => name in envFrom && secrets.some((each) => each[0] === name && each[1] === value),
     )
     .map(([name]) => name);
-  const files = localFilesOf(entry, true);
+  const files = localFilesOf(entry);
   return {
     secrets,
-    code: files.map(({ path, bytes }) => sourceText(path, bytes, true)).join('\n'),
+    code: files.map(({ bytes }) => decodeLeniently(bytes)).join('\n'),
     program: {
       host,
       cwd: relative('.', cwd) || '.',

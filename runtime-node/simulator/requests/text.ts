@@ -1,6 +1,7 @@
 /** Reads a file of requests as text, and names the line of a mistake in it. */
 
 import { readFileSync, statSync } from 'node:fs';
+import { decodeText } from '../../support/decode-text.js';
 import { reasonOf } from '../../support/reason.js';
 
 /** A mistake in a user's file. */
@@ -28,30 +29,18 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Decodes UTF-8 and UTF-16, and drops a byte order mark. @throws BadFile */
+/** @throws BadFile */
 export function readText(file: string, maxBytes: number): string {
-  let bytes: Buffer;
   try {
     const stats = statSync(file);
     if (!stats.isFile()) throw new Error('it is not a file');
     if (stats.size > maxBytes)
       throw new Error(`it is larger than ${maxBytes >> 20} MiB. Split it, or remove requests`);
-    bytes = readFileSync(file);
+    return decodeText(readFileSync(file));
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
     throw new BadFile(file, undefined, isMissing ? 'there is no such file' : reasonOf(error));
   }
-  const [first, second] = bytes;
-  const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
-  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);
-  if ((isLittle || isBig) && bytes.length % 2 === 0)
-    return (isBig ? bytes.swap16() : bytes).toString('utf16le').replace(/^\uFEFF/, '');
-  const text = bytes.toString();
-  if (!Buffer.from(text).equals(bytes)) {
-    const line = text.slice(0, text.indexOf('\uFFFD')).split('\n').length;
-    throw new BadFile(file, line, 'the text is neither UTF-8 nor UTF-16. Save the file as UTF-8');
-  }
-  return text.replace(/^\uFEFF/, '');
 }
 
 /** The first few distinct texts, for a message. */

@@ -56,7 +56,7 @@ function skipBlanks(cursor: Cursor): boolean {
 }
 
 function isBlank(character: string): boolean {
-  return character === ',' || /\s/.test(character) || character === '\ufeff';
+  return character === ',' || /\s/.test(character);
 }
 
 function readNext(cursor: Cursor, expected: string): Form {

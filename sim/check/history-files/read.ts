@@ -19,6 +19,28 @@ export type HistoryFormat = 'edn' | 'json' | 'log';
 export function readHistory(written: string, format: HistoryFormat): Recording {
   // A line, and with it a comment, may end with a carriage return alone.
   const text = written.replace(/\r(?!\n)/g, '\n');
+  const recording = readIn(format, text);
+  if (text.includes(LOST_BYTE)) refuseLostBytes(recording);
+  return recording;
+}
+
+/** What a decoder puts for a byte that is no text. */
+const LOST_BYTE = '\ufffd';
+
+/** Different values would look equal, and a wrong read would pass. In an error's text or an ignored line, a lost byte does no harm. */
+function refuseLostBytes({ text, operations }: Recording): void {
+  for (const { at, client, key, input, outcome } of operations) {
+    const compared = [client, key, input, outcome.type === 'answered' && outcome.output];
+    if (!JSON.stringify(compared).includes(LOST_BYTE)) continue;
+    refuseAt(text, at, {
+      saw: 'an operation with a byte that is no text (U+FFFD)',
+      expected: 'UTF-8, or UTF-16 with a byte order mark',
+      advice: 'Save the file as UTF-8. If the character is meant, write it as \\ufffd everywhere.',
+    });
+  }
+}
+
+function readIn(format: HistoryFormat, text: string): Recording {
   switch (format) {
     case 'log':
       return readLogLines(text);
@@ -34,7 +56,7 @@ export function readHistory(written: string, format: HistoryFormat): Recording {
  * EDN. Anything else is a log.
  */
 export function guessFormat(text: string): HistoryFormat {
-  const blanks = /[\s,\ufeff]*/y;
+  const blanks = /[\s,]*/y;
   const next = (at: number): number => {
     blanks.lastIndex = at;
     return at + (blanks.exec(text)?.[0].length ?? 0);

@@ -57,6 +57,18 @@ it('takes the imports and the syntax of TypeScript, and the source before what w
   expect(load(folder, 'main.ts')).toBe('bare,folder,path,hash,source,é,json,enum,decorator,using');
 });
 
+it('reads a tsconfig.json in UTF-16, and the file that it extends', () => {
+  const wide = (json: object): Buffer => Buffer.from(`\ufeff${JSON.stringify(json)}`, 'utf16le');
+  const folder = project({
+    'tsconfig.json': wide({ extends: './base.json' }),
+    'base.json': wide({ compilerOptions: { paths: { '@app/*': ['./app/*'] } } }),
+    'app/path.ts': exporting('path'),
+    'main.ts': "import { value } from '@app/path'; export const all = [value];",
+  });
+
+  expect(load(folder, 'main.ts')).toBe('path');
+});
+
 it('lets JavaScript import TypeScript, and takes no older JavaScript beside it', () => {
   const folder = project({
     'typed.ts': exporting('typed'),
@@ -71,15 +83,15 @@ it('lets JavaScript import TypeScript, and takes no older JavaScript beside it',
   expect(load(folder, 'main.mjs')).toMatch(/^warning: main.mjs is older than .*main.mts.*\ntyped,source$/);
 });
 
-it('names a file in another encoding, and the line of an error in the source', () => {
+it('takes a comment in another encoding, and names the line of an error in the source', () => {
   const folder = project({
-    'main.mjs': "import './latin.mjs';",
-    'latin.mjs': Buffer.from("export const drink = 'café';", 'latin1'),
+    'main.mjs': "export * from './latin.ts';",
+    'latin.ts': Buffer.from("export const all = ['tea']; // no café", 'latin1'),
     'throws.ts': "interface A {\n  a: 1;\n}\n\nthrow new Error('no');",
     'broken.ts': '\nconst a: = 1;',
   });
 
-  expect(load(folder, 'main.mjs')).toMatch(/latin.mjs: it is no text in UTF-8/);
+  expect(load(folder, 'main.mjs')).toBe('tea');
   expect(load(folder, 'throws.ts')).toMatch(/throws.ts:5/);
   expect(load(folder, 'broken.ts')).toMatch(/broken.ts:2\nconst a: = 1;/);
 });

@@ -3,8 +3,10 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { getTsconfig } from 'get-tsconfig';
-import { isInPackage, localFileOf, localFilesOf, sourceText } from '../../../modules/local-imports.js';
+import { isInPackage, localFileOf, localFilesOf } from '../../../modules/local-imports.js';
 import { installedAt } from '../../../modules/manifest.js';
+import { TsconfigFiles } from '../../../modules/tsconfig-files.js';
+import { decodeLeniently } from '../../../support/decode-text.js';
 import { reasonOf } from '../../../support/reason.js';
 import { readTextFile } from '../../../support/text-file.js';
 import { asInProduction, isNext } from './next-build.js';
@@ -106,8 +108,8 @@ function listeningFiles(folder: string): readonly string[] {
         Number(/index\W/.test(a)) - Number(/index\W/.test(b)) || depth(a) - depth(b) || (a < b ? -1 : 1),
     )
     .slice(0, MAX_CANDIDATES)
-    .map((name) => ({ name, files: localFilesOf(join(folder, name), true) }))
-    .filter(({ files }) => files.some(({ path, bytes }) => /\.listen\(/.test(sourceText(path, bytes, true))));
+    .map((name) => ({ name, files: localFilesOf(join(folder, name)) }))
+    .filter(({ files }) => files.some(({ bytes }) => /\.listen\(/.test(decodeLeniently(bytes))));
   const isImported = (name: string): boolean =>
     found.some((other) => other.name !== name && other.files.some(({ path }) => path === join(folder, name)));
   return found.map(({ name }) => name).filter((name) => !isImported(name));
@@ -164,16 +166,9 @@ export function builtFile(folder: string, source: string): string | undefined {
 /** @returns `problem` if it cannot be read, for instance because it extends a package that is not installed. */
 export function readTsconfig(folder: string): Partial<Record<'outDir' | 'rootDir' | 'problem', string>> {
   try {
-    return getTsconfig(folder)?.config.compilerOptions ?? {};
+    return getTsconfig(folder, 'tsconfig.json', new TsconfigFiles())?.config.compilerOptions ?? {};
   } catch (error) {
-    const file = join(folder, 'tsconfig.json');
-    const own = (existsSync(file) ? readTextFile(file) : '').matchAll(
-      /^[^/\n]*"(outDir|rootDir)" *: *"([^"]*)"/gm,
-    );
-    return {
-      ...Object.fromEntries([...own].map(([, name = '', value]) => [name, value])),
-      problem: reasonOf(error),
-    };
+    return { problem: reasonOf(error) };
   }
 }
 
@@ -203,7 +198,9 @@ function binsOf({ bin, name }: Fields): Fields {
 
 function jsonIn(folder: string, name: string): Fields {
   try {
-    return existsSync(join(folder, name)) ? fieldsOf(JSON.parse(readTextFile(join(folder, name)))) : {};
+    return existsSync(join(folder, name))
+      ? fieldsOf(JSON.parse(readTextFile(join(folder, name), decodeLeniently)))
+      : {};
   } catch (error) {
     throw new Error(`${name} is not valid JSON: ${reasonOf(error)}`, { cause: error });
   }

@@ -2,9 +2,10 @@
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
-import { localFilesOf, sourceText } from '../../../modules/local-imports.js';
+import { localFilesOf } from '../../../modules/local-imports.js';
 import { manifestIn } from '../../../modules/manifest.js';
 import type { Tested } from '../../../simulator/requests/format.js';
+import { decodeLeniently } from '../../../support/decode-text.js';
 import { packageManagerOf, type PackageManager } from '../package-manager.js';
 import { findEntry, type Entry } from './entry.js';
 import { isIgnored } from './own-files.js';
@@ -70,8 +71,8 @@ export function readProject(folder: string, givenEntry?: string): Project {
     manifest,
     tool: packageManagerOf(folder),
     entry,
-    code: (existsSync(entry.file) ? localFilesOf(entry.file, true) : [])
-      .map(({ path, bytes }) => sourceText(path, bytes, true))
+    code: (existsSync(entry.file) ? localFilesOf(entry.file) : [])
+      .map(({ bytes }) => decodeLeniently(bytes))
       .join('\n'),
     settings: [
       ...texts(SETTINGS, '.', 'prisma', 'prisma/schema', 'src/prisma'),
@@ -124,9 +125,7 @@ export function textIn(folder: string, name: string): string {
   const path = resolve(folder, name);
   try {
     const stats = statSync(path);
-    return stats.isFile() && stats.size <= MAX_SETTINGS_BYTES
-      ? sourceText(path, readFileSync(path), true)
-      : '';
+    return stats.isFile() && stats.size <= MAX_SETTINGS_BYTES ? decodeLeniently(readFileSync(path)) : '';
   } catch {
     return '';
   }

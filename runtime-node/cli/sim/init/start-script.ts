@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { posix, resolve } from 'node:path';
 import { textOf, tokensOf } from '../../../simulator/programs/node/children/shell-syntax.js';
+import { decodeLeniently } from '../../../support/decode-text.js';
 import { readTextFile } from '../../../support/text-file.js';
 import { dryRun, type ShellCommand } from './dry-run.js';
 
@@ -95,7 +96,9 @@ function commandsOfFile(
   const argv = words.slice(/^(ba)?sh$/.test(words[0] ?? '') ? 1 : 0);
   if (folder === undefined || argv[0]?.endsWith('.sh') !== true) return undefined;
   const file = resolve(folder, cwd, argv[0]);
-  return existsSync(file) ? dryRun(readTextFile(file), resolve(folder, cwd), argv) : undefined;
+  return existsSync(file)
+    ? dryRun(readTextFile(file, decodeLeniently), resolve(folder, cwd), argv)
+    : undefined;
 }
 
 /**

@@ -12,9 +12,10 @@ import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, posix } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { compileTypes, mayBeType, type Format } from '../../../modules/compile-types.js';
-import { isInPackage, sourceText, TYPESCRIPT } from '../../../modules/local-imports.js';
+import { isInPackage, TYPESCRIPT } from '../../../modules/local-imports.js';
 import { packageOf } from '../../../modules/manifest.js';
 import { resolveModule, type Condition } from '../../../modules/resolve-module.js';
+import { decodeLeniently } from '../../../support/decode-text.js';
 import { aside, outside } from '../node/process.js';
 import type { Project } from '../project.js';
 import { debuggerMap } from '../run/inspection.js';
@@ -176,7 +177,7 @@ export class Sources {
     if (real === undefined) throw codedError('MODULE_NOT_FOUND', `Cannot find module '${path}'`);
     this.project.reads?.push(['read', real]);
     const bytes = this.code.ownFiles?.[real] ?? readFileSync(real);
-    const text = withQueryOrigins(path, sourceText(path, bytes, true));
+    const text = withQueryOrigins(path, decodeLeniently(bytes));
     this.#texts.set(path, text);
     return text;
   }

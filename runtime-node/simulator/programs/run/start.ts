@@ -1,8 +1,8 @@
 /** The start of a process: its globals, its loader, the user's stubs, and the entry file. */
 
 import type * as Fs from 'node:fs';
+import { decodeLeniently } from '../../../support/decode-text.js';
 import { parseEnvFile } from '../../../support/env-file.js';
-import { sourceText } from '../../../modules/local-imports.js';
 import { showRealArchitecture } from '../loader/architecture.js';
 import type { Code } from '../loader/code.js';
 import { Context } from '../loader/context.js';
@@ -49,7 +49,7 @@ export function startProgram(
   Object.defineProperties(require('process'), Object.getOwnPropertyDescriptors(settings.process ?? {}));
   for (const file of settings.envFiles?.toReversed() ?? []) {
     const { env } = require('process') as NodeJS.Process;
-    const text = sourceText(file, (require('fs') as typeof Fs).readFileSync(file), true);
+    const text = decodeLeniently((require('fs') as typeof Fs).readFileSync(file));
     for (const [name, value] of Object.entries(parseEnvFile(text))) env[name] ??= value;
   }
   showRealArchitecture(loader);

@@ -357,7 +357,7 @@ it.each([
   ['a.yaml', 'openapi: 3.0.0\npaths: &a { b: *a }', 'contains itself'],
   ['a.http', 'POST /a\nAccept: */*\nsome text', '"some text" is no header. Put an empty line'],
   ['a.http', '@a = {{a}}\nGET /{{a}}', 'a.http:2: the variables refer to each other in a circle'],
-  ['a.http', Buffer.from('GET /a\n\ncaf\xe9', 'latin1'), 'a.http:3: the text is neither UTF-8 nor UTF-16'],
+  ['a.http', Buffer.from('GET /a\n\ncaf\xe9', 'latin1'), 'a.http: it is no text in UTF-8'],
 ])('a bad %s gets its line and cause (%#)', async (name, text, message) => {
   await expect(convert({ [name]: text })).rejects.toThrow(message);
 });

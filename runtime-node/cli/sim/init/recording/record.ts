@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { suggest } from '../../../../../sim/scenario/shape.js';
-import { localFilesOf, sourceText } from '../../../../modules/local-imports.js';
+import { localFilesOf } from '../../../../modules/local-imports.js';
 import { shouldWrite } from '../../../../simulator/comparison/replay.js';
 import { assemble, type Recording } from '../../../../simulator/requests/recording/assemble.js';
 import { confined } from '../../../../simulator/requests/recording/confinement.js';
@@ -25,6 +25,7 @@ import {
   withoutUnusedSecrets,
 } from '../../../../simulator/requests/recording/unused-secrets.js';
 import { REQUESTS_FILE } from '../../../../simulator/requests/format.js';
+import { decodeLeniently } from '../../../../support/decode-text.js';
 
 export interface TestCommand {
   readonly command: string;
@@ -136,8 +137,8 @@ function codeOf(project: Project): readonly string[] {
   const { workers } = guessDeployment(project, guessPort(project, undefined).number).deployment;
   const files = [project.entry.file, ...workers.map(({ entry }) => resolve(project.folder, entry))]
     .filter((entry) => existsSync(entry))
-    .flatMap((entry) => localFilesOf(entry, true));
-  return [...new Set(files.map(({ path, bytes }) => sourceText(path, bytes, true)))];
+    .flatMap((entry) => localFilesOf(entry));
+  return [...new Set(files.map(({ bytes }) => decodeLeniently(bytes)))];
 }
 
 function whyEmpty(project: Project, { unrecorded, refused }: Recording, failures: readonly string[]): string {
