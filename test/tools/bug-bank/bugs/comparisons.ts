@@ -457,6 +457,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/outside/reproduction.test.ts': [
     bug(
+      'script-extension-reaches-out',
+      'the role of a script may call dblink',
+      edit('runtime-node/simulator/reproduction/script/database.ts', '; ${REVOKE_EFFECTS}', ''),
+    ),
+    bug(
       'script-role-is-superuser',
       'the service of a script can drop another database',
       edit(

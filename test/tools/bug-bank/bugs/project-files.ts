@@ -134,6 +134,15 @@ export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/simulator/databases/migrations.test.ts': [
     bug(
+      'toml-error-quotes-file',
+      'an error in TOML quotes a password',
+      edit(
+        'runtime-node/simulator/databases/postgres/migrations/settings.ts',
+        "error.message.split('\\n')[0]",
+        'error.message',
+      ),
+    ),
+    bug(
       'comment-drops-migration',
       'a comment counts as the marker of a down migration',
       edit(

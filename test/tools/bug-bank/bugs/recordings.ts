@@ -183,6 +183,20 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/cli/init-trial.test.ts': [
     bug(
+      'example-port-overruled',
+      'the own port replaces the example for another service',
+      edit(
+        'runtime-node/cli/sim/init/trial/corrections.ts',
+        'exampleValue(project, name) ?? (isOwnPort',
+        '(isOwnPort',
+      ),
+    ),
+    bug(
+      'any-port-is-own',
+      'the port of another service becomes the own',
+      edit('runtime-node/cli/sim/init/port.ts', 'USUAL_NAME.test(each)', "each.endsWith('PORT')"),
+    ),
+    bug(
       'failed-trial-names-no-cause',
       'a trial without data to compare reports only that its requests succeed',
       edit(
@@ -372,6 +386,11 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/runtime-node/cli/init-deployment.test.ts': [
+    bug(
+      'last-fly-service-counts',
+      'only the last service of fly.toml gives replicas',
+      edit('runtime-node/cli/sim/init/deployment/platforms.ts', '...counts)', '...counts.slice(-1))'),
+    ),
     bug(
       'broken-deployment-silent',
       'a broken deployment file gets no note',
@@ -566,6 +585,39 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
         '[tsconfigOf(parent), nearestTsconfig(parent)]',
         '[tsconfigOf(parent)]',
       ),
+    ),
+  ],
+  'test/runtime-node/cli/decode-text.test.ts': [
+    bug(
+      'lost-byte-is-stored',
+      'a byte that is no text becomes U+FFFD in a secret or a script',
+      edit('runtime-node/support/decode-text.ts', 'fatal = true', 'fatal = false'),
+    ),
+  ],
+  'test/runtime-node/cli/load-module.test.ts': [
+    bug(
+      'wide-tsconfig-ignored',
+      'a tsconfig.json in UTF-16 is ignored',
+      edit('runtime-node/modules/tsconfig-files.ts', '!this.has(key)', 'this.has(key)'),
+    ),
+    bug(
+      'source-refused-for-a-byte',
+      'a foreign byte in a comment refuses a source',
+      edit('runtime-node/support/decode-text.ts', 'decoderFor(bytes, false)', 'decoderFor(bytes)'),
+    ),
+  ],
+  'test/sim/check/history-files/lost-bytes.test.ts': [
+    bug(
+      'lost-bytes-are-equal',
+      'values that differ in a foreign byte count as equal',
+      edit('sim/check/history-files/read.ts', 'text.includes(LOST_BYTE)', 'false'),
+    ),
+  ],
+  'test/runtime-node/support/table.test.ts': [
+    bug(
+      'wide-cell-shifts-row',
+      'a wide character shifts its row',
+      edit('runtime-node/support/table.ts', 'columns - stringWidth(text)', 'columns - text.length'),
     ),
   ],
   'test/runtime-node/support/memory-limit.test.ts': [
