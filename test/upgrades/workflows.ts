@@ -27,7 +27,7 @@ const { defineEntity, defineEffect, defineWorkflow } = await import(process.argv
 const isMended = !process.argv[1].includes('previous-release');
 const HOUR = 3600000;
 export const pay = defineEffect({
-  name: 'pay', timeoutMs: HOUR, idempotencyKey: 'perCall', fake: { initial: {}, receive: () => '' },
+  name: 'pay', timeoutMs: HOUR, ...(isMended && { idempotencyKey: 'perCall' }), fake: { initial: {}, receive: () => '' },
   run: async (input, { key, signal }) =>
     (await fetch(${JSON.stringify(serviceUrl)}, { method: 'POST', body: JSON.stringify({ ...input, key }), signal })).json(),
 });

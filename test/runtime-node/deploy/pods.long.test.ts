@@ -213,11 +213,11 @@ it('a node exports every metric that the alerts, the dashboard and the guide use
   const exported = [...text.matchAll(/^# TYPE (\w+) (\w+)/gm)].flatMap(([, name, type]) =>
     type === 'histogram' ? [name, `${name}_bucket`] : name,
   );
-  // The pods host no entities. The reference has the metrics of a node that does.
-  const ofEntities: readonly string[] =
-    textOf('../docs/reference/metrics.md').match(/\bwavetank_entity_\w+/g) ?? [];
+  // The pods host no entities and no replicated service. The reference has the metrics of nodes that do.
+  const ofOthers: readonly string[] =
+    textOf('../docs/reference/metrics.md').match(/\bwavetank_(?:entity|replicated)_\w+/g) ?? [];
   expect(used.length).toBeGreaterThan(40);
-  expect(used.filter((name) => !exported.includes(name) && !ofEntities.includes(name))).toEqual([]);
+  expect(used.filter((name) => !exported.includes(name) && !ofOthers.includes(name))).toEqual([]);
 });
 
 it('the guide explains each alert, with its severity, and no other', () => {

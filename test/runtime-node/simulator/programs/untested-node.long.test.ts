@@ -102,8 +102,19 @@ it('a system without programs needs no self-test', () => {
   const project = projectOnOtherNode();
   vi.stubEnv('BROKEN', '1');
 
-  expect(project.node(MAIN, 'sim', '--seeds', '1', '--profile', 'calm', '--jobs', '1').output).toMatch(
-    /^valid/m,
-  );
+  expect(
+    project.node(
+      MAIN,
+      'sim',
+      '--system',
+      'wavetank:store',
+      '--seeds',
+      '1',
+      '--profile',
+      'calm',
+      '--jobs',
+      '1',
+    ).output,
+  ).toMatch(/^valid/m);
   expect(existsSync(join(project.folder, 'cache'))).toBe(false);
 });

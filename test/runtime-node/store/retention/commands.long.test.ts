@@ -281,7 +281,7 @@ it('bad requests are refused with their cause', async () => {
   expect(answers).toEqual(
     (
       [
-        [400, 'keepRevision\\" is unknown'],
+        [400, 'keepRevision: there is no such field'],
         [400, 'keepMs must be a whole number'],
         [400, 'prefix must be a text'],
         [400, 'empty'],

@@ -64,7 +64,11 @@ describe.each(PROTOCOLS)('by %s', (protocol) => {
       expect(await nodes.call('locks/try-unlock', { resource, owner: 'b' })).toMatchObject({ type: 3 });
       expect(await lock('c')).toMatchObject({ type: 0, fencingToken: 2 });
       expect(await nodes.call('locks/get-info', { resource, ...memory })).toMatchObject({ type: 102 });
-      expect(await lock('c', memory)).toMatchObject({ type: 0, fencingToken: 0 });
+      // The ephemeral lock is gone, but the next leader's tokens are higher.
+      expect(await lock('c', memory)).toMatchObject({
+        type: 0,
+        fencingToken: expect.toSatisfy((token: unknown) => Number(token) > 0),
+      });
       expect((await nodes.call('sequences/reserve', keyed)).allocation).toEqual(allocation);
       expect(startOf(await nodes.call('sequences/next', { name }))).toBeGreaterThan(currentValue);
     });
