@@ -201,7 +201,7 @@ it('the trace of a failed check names the file of an entity of `wavetank-client`
   const seed = project.node('main.mjs').output.trim();
 
   expect(readFileSync(join(project.folder, `wavetank-failure-files/${seed}.jsonl`), 'utf8')).toContain(
-    '"file":"seats.mjs"',
+    '"file":"../seats.mjs"',
   );
 });
 

@@ -73,7 +73,7 @@ it('explore takes the variant', async () => {
 
 it.each([
   ['sim --seed 1 --system lamp.mjs --variant hto', 'has no variant "hto"'],
-  ['sim --seed 1 --variant hot', '--variant needs --system'],
+  ['sim --system wavetank:store --seed 1 --variant hot', '--variant needs --system'],
   ['explore --variant hot', '--variant needs --system'],
   ['view --system lamp.mjs --variant warm', 'has no variant "warm"'],
   ['view lamp.mjs --variant hot', 'names its own variant'],

@@ -505,8 +505,8 @@ describe('mistakes that only one form allows', () => {
         commands: fc.constant({ type: 'Buy' }),
         always: { it: (state: Counter, step: Step) => step.command.type !== 'buy' || state.count < 0 },
       }),
-      'valid',
-      /"it".*"buy"/,
+      'unknown',
+      /"it".*"buy".*Did you mean "Buy"/,
     ],
     [
       'a check names an entity by a text',

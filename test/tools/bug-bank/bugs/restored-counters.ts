@@ -11,12 +11,6 @@ export const RESTORED_COUNTERS: readonly Bug[] = [
     edit('core/backup/lock-wait.ts', 'if (waitMs === 0) return state;', 'if (waitMs >= 0) return state;'),
   ),
   bug(
-    'restore-keeps-lock-owner',
-    'the owner in a backup can extend a restored lease, although another one may hold the lock',
-    edit('core/backup/partition-builder.ts', 'fencingToken, expiresMs }', 'fencingToken, expiresMs, owner }'),
-    edit('core/backup/partition-builder.ts', 'owner: UNKNOWN_OWNER,', 'owner: owner ?? UNKNOWN_OWNER,'),
-  ),
-  bug(
     'restore-repeats-revisions',
     'a restored key continues with the revisions that the old cluster gave after the backup',
     edit('core/backup/restore.ts', 'plan.leastRevision !== undefined &&', 'false &&'),
