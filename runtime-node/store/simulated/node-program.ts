@@ -75,11 +75,9 @@ function onFatal(reason: string): void {
   });
 }
 
-const {
-  limits = {},
-  internalLimits = {},
-  hostsWallets = false,
-} = JSON.parse(process.env['WAVETANK_OWN_OPTIONS'] ?? '{}') as OwnOptions;
+const { limits = {}, internalLimits = {} } = JSON.parse(
+  process.env['WAVETANK_OWN_OPTIONS'] ?? '{}',
+) as OwnOptions;
 const hostOf = (id: number): string => `node${id}`;
 const ids = Array.from({ length: size }, (_, place) => place + 1);
 const server = await startServer({
@@ -100,7 +98,7 @@ const server = await startServer({
   },
   limits,
   internalLimits,
-  entities: hostsWallets ? [WALLET] : [],
+  entities: process.env['WAVETANK_HOSTS_WALLETS'] === 'true' ? [WALLET] : [],
   log: { debug: () => undefined, info: print, warn: print, error: print, fatal: print },
   onFatal,
   platform,

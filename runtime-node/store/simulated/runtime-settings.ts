@@ -22,7 +22,6 @@ import {
 export interface OwnOptions {
   readonly limits?: Partial<ClientLimits>;
   readonly internalLimits?: Partial<InternalLimits>;
-  readonly hostsWallets?: boolean;
 }
 
 type Below = (name: string, count: number) => number;
@@ -87,7 +86,7 @@ export function drawSettings(below: Below): Environment {
   return {
     WAVETANK_PARTITIONS: String(1 + below('partitions', 3)),
     WAVETANK_TUNING: JSON.stringify(tuning),
-    WAVETANK_OWN_OPTIONS: JSON.stringify({ limits, internalLimits, hostsWallets: true } satisfies OwnOptions),
+    WAVETANK_OWN_OPTIONS: JSON.stringify({ limits, internalLimits } satisfies OwnOptions),
     TIMEOUT_MS: String(oneOf('timeout', TIMEOUTS_MS)),
     LATE_PERCENT: String(oneOf('late', LATE_PERCENTS)),
     ROWS_THAT_FIT: String(

@@ -14,7 +14,7 @@ import { nodePrograms, ownCode } from './cluster.js';
 import { drawSettings } from './runtime-settings.js';
 
 export function runtimeSystem(): ProcessSystem {
-  const nodes = nodePrograms(3, {}, true);
+  const nodes = nodePrograms(3, { env: { WAVETANK_HOSTS_WALLETS: 'true' } }, true);
   const code = ownCode('client-program');
   const endpoints = Object.keys(nodes).map((host) => `http://${host}:2070`);
   const clients = {
