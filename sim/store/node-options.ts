@@ -59,16 +59,22 @@ export function foundersOf(nodes: number): readonly NodeId[] {
   return Array.from({ length: nodes }, (_, i) => nodeId(i + 1));
 }
 
+export function limitOnHolds({
+  maxHolds,
+  maxHoldsPerHolder,
+}: Record<'maxHolds' | 'maxHoldsPerHolder', number>): number {
+  return Math.min(maxHolds, maxHoldsPerHolder || maxHolds);
+}
+
 export function ruleSettingsOf(scenario: KeyValueScenario): RuleSettings {
   const { settings } = scenario;
-  const { maxHolds, maxHoldsPerHolder } = nodeOptionsOf(scenario, nodeId(1));
   return {
     partitions: settings.partitions,
     retryWindow: settings.node.retryWindow,
     snapshots: settings.node,
     // This may be undefined: a scenario that was saved before the setting existed lacks it.
     maxValueReads: (settings.node as Partial<NodeOptions>).maxValueReads,
-    maxHolds: Math.min(maxHolds, maxHoldsPerHolder || maxHolds),
+    maxHolds: limitOnHolds(nodeOptionsOf(scenario, nodeId(1))),
     maxClockDriftPercent: settings.node.maxClockDriftPercent,
     clocks: settings.node.meta
       ? undefined

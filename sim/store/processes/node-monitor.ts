@@ -17,6 +17,7 @@ import { withDefaultTuning, type NodeOptions } from '../../../core/settings/opti
 import type { RunContext } from '../../system/system.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import { createNodeRules } from '../check/node-rules.js';
+import { limitOnHolds } from '../node-options.js';
 import { createSpaceRules } from '../check/space-rules.js';
 import { withoutDetours } from '../detours.js';
 import { createForgetting, showMembers } from '../identities.js';
@@ -101,6 +102,7 @@ function rulesFor(given: NodeOptions, context: RunContext): NodeObserver {
       partitions,
       retryWindow,
       maxValueReads,
+      maxHolds: limitOnHolds(options),
       maxClockDriftPercent,
       snapshots: options,
       leases: options,

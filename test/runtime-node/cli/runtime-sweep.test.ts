@@ -76,6 +76,8 @@ for (const [title, name] of [
   ['a node may use the number of a snapshot again whose chunk a crash has lost', 'lost-chunk'],
   ['a listing beyond the limit of the client port is an error', 'cut-listing'],
   ['a handle counts only the lease that it has got', 'two-live-handles'],
+  ['a batch may be refused row by row', 'refused-rows'],
+  ['a hold may be refused at a tiny limit', 'refused-hold'],
 ] as const)
   long.it(title, async ({ onTestFinished }) => {
     const { run, close } = await openWorkplace();

@@ -55,7 +55,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "const charge = { type: 'charge', order: id, cents } as const; let paid; do paid = yield* call(payments.within(800), charge); while (!paid.ok);",
     12,
     // With this line, all calls of an order have one key, so the loop is correct.
-    /^ +idempotencyKey: .*\n/m,
+    /idempotencyKey: .*/,
   ),
   application(
     'orders/charge-not-voided',
@@ -138,7 +138,7 @@ function application(
   sound: string,
   planted: string,
   seeds = 12,
-  removed: RegExp | string = '',
+  keyLine: RegExp = /(?!)/,
 ): PlantedBug {
   const load = (folder: string): Promise<AnySystem> => {
     const file = join(EXAMPLES, 'applications', `${name.split('/')[0]}.ts`);
@@ -149,7 +149,10 @@ function application(
     for (const library of ['zod', 'fast-check'])
       symlinkSync(join(packageFolder(), 'node_modules', library), join(folder, 'node_modules', library));
     writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-    writeFileSync(join(folder, 'service.ts'), parts.join(planted).replace(removed, ''));
+    writeFileSync(
+      join(folder, 'service.ts'),
+      parts.join(planted).replace(keyLine, "idempotencyKey: 'perCall',"),
+    );
     const system = readFileSync(file.replace(/ts$/, 'system.ts'), 'utf8');
     writeFileSync(join(folder, 'system.ts'), system.replace(/\.\/\w+\.js/, './service.js'));
     return loadSystem(join(folder, 'system.ts'));

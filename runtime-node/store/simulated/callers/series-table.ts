@@ -47,11 +47,12 @@ async function readKey(key: string): Promise<string> {
   return `${Buffer.from(found.value ?? []).toString('utf8', 0, 8)} ${found.revision} ${decadesUntil(found.expires)}`;
 }
 
-/** The outcome of a batch of one key. A row can have an unknown outcome although its call returns. */
+/** The outcome of the first key of a batch. A row can be refused, or have an unknown outcome, although its call returns. */
 function outcomeOf([row]: readonly ItemResult[]): string {
   const { outcome, key } = row as ItemResult;
-  if (outcome !== 'mustRetry') return outcome;
-  throw new WavetankError({ operation: key, code: outcome, reason: 'of a row', isOutcomeUnknown: true });
+  if (outcome !== 'mustRetry' && outcome !== 'invalidInput') return outcome;
+  const isOutcomeUnknown = outcome === 'mustRetry';
+  throw new WavetankError({ operation: key, code: outcome, reason: 'of a row', isOutcomeUnknown });
 }
 
 function ofKey(key: string): Series {
