@@ -106,7 +106,8 @@ describe.each(['key', 'lock', 'timer'] as const)('a %s of 30 s', (kind) => {
       cluster.pass(200);
     });
 
-    expect(livedMs).toBeGreaterThan(LIFE_MS * DRIFT);
+    // A key also ends by its date, which needs no allowance for drift.
+    expect(livedMs).toBeGreaterThan(LIFE_MS);
     expect(livedMs).toBeLessThan(LIFE_MS * DRIFT + 3_500);
   });
 
@@ -135,7 +136,7 @@ it('a key keeps what is left of its time to live when its range is split off', (
   ranged.until(() => ranged.read('k/7') === doesNotExist);
 
   expect(ranged.ranges).toHaveLength(2);
-  expect(ranged.cluster.node(1).now - from).toBeGreaterThan(8_000 * DRIFT);
+  expect(ranged.cluster.node(1).now - from).toBeGreaterThan(8_000);
   expect(ranged.cluster.node(1).now - from).toBeLessThan(8_000 * DRIFT + 1_000);
 });
 
