@@ -107,7 +107,7 @@ describe.each(['key', 'lock', 'timer'] as const)('a %s of 30 s', (kind) => {
     });
 
     // A key also ends by its date, which needs no allowance for drift.
-    expect(livedMs).toBeGreaterThan(LIFE_MS);
+    expect(livedMs).toBeGreaterThan(kind === 'key' ? LIFE_MS : LIFE_MS * DRIFT);
     expect(livedMs).toBeLessThan(LIFE_MS * DRIFT + 3_500);
   });
 
