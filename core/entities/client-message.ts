@@ -59,16 +59,16 @@ export function digestOfMessage({ codec }: Entity, message: Uint8Array): string 
 export function isSameMessage({ codec }: Entity, a: Uint8Array, b: Uint8Array): boolean {
   if (equalBytes(a, b)) return true;
   try {
-    return isSameData(decodeOrThrow(codec, a, ''), decodeOrThrow(codec, b, ''));
+    return isSameInAnyOrder(decodeOrThrow(codec, a, ''), decodeOrThrow(codec, b, ''));
   } catch {
     return false;
   }
 }
 
-export function isSameData(a: unknown, b: unknown): boolean {
+export function isSameInAnyOrder(a: unknown, b: unknown): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b);
   if (Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
-  if (a instanceof Map || a instanceof Set) return isSameData([...a], [...(b as Iterable<unknown>)]);
+  if (a instanceof Map || a instanceof Set) return isSameInAnyOrder([...a], [...(b as Iterable<unknown>)]);
   if (isDate(a) && isDate(b)) return Object.is(a.getTime(), b.getTime());
   // An instance of another class may hold data outside its fields.
   if (Object.getPrototypeOf(a) !== Object.prototype && !Array.isArray(a) && !(a instanceof Uint8Array))
@@ -76,6 +76,6 @@ export function isSameData(a: unknown, b: unknown): boolean {
   const fields = Object.entries(a);
   return (
     fields.length === Object.keys(b).length &&
-    fields.every(([name, value]) => Object.hasOwn(b, name) && isSameData(value, Reflect.get(b, name)))
+    fields.every(([name, value]) => Object.hasOwn(b, name) && isSameInAnyOrder(value, Reflect.get(b, name)))
   );
 }

@@ -5,7 +5,7 @@
  * it is resumed. Code that does not match the recorded steps makes the message fail instead, which is then retried.
  */
 
-import { isSameData } from '../entities/client-message.js';
+import { isSameInAnyOrder } from '../entities/client-message.js';
 import { storedReason, textOf } from '../machine/error-text.js';
 import type { Result } from '../machine/target.js';
 import { rethrowAssertion } from './assertions.js';
@@ -44,7 +44,7 @@ export function start({ code, run, context, host }: Handling, input: unknown, or
 
 /** Whether the first run of the id began with this input. Release 0.3.0 forgets that input when a run continues as a new one. */
 export function beganWith({ continued, firstInput, input }: Run, other: unknown): boolean {
-  if (continued === undefined) return isSameData(input, other);
+  if (continued === undefined) return isSameInAnyOrder(input, other);
   return firstInput === undefined || firstInput === digestOfData(other);
 }
 
@@ -203,7 +203,7 @@ export function withCause({ run, host }: Handling, ended: Recorded): Recorded {
   const result = ended.value as Result<unknown> | undefined;
   if (run.rules === undefined || result?.ok !== false || !result.isOutcomeUnknown) return ended;
   const isCutShort =
-    host.isOfStoppedCall || [SHARED_CHILD, INDEPENDENT_CHILD].some((each) => isSameData(result, each));
+    host.isOfStoppedCall || [SHARED_CHILD, INDEPENDENT_CHILD].some((each) => isSameInAnyOrder(result, each));
   return isCutShort ? { ...ended, isRepeatable: true } : ended;
 }
 

@@ -5,7 +5,7 @@
 
 import { equalBytes } from '../../../core/data/equal-bytes.js';
 import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
-import { isSameData, isSameMessage } from '../../../core/entities/client-message.js';
+import { isSameInAnyOrder, isSameMessage } from '../../../core/entities/client-message.js';
 import { outboxChanges } from '../../../core/entities/outbox-changes.js';
 import { LOST, NO_ENTITY_RECORD, type EntityRecord, type Outgoing } from '../../../core/entities/record.js';
 import { namesItsKey, type Effect } from '../../../core/machine/effect.js';
@@ -106,7 +106,7 @@ export function createRunLaws(around: LawSurroundings): RunLaws {
       // match.
       if (!result.ok && method === 'child') continue;
       const isGiven = (answer: Answer): boolean =>
-        equalBytes(dataCodec().encode(answer.result), got) || isSameData(answer.result, result);
+        equalBytes(dataCodec().encode(answer.result), got) || isSameInAnyOrder(answer.result, result);
       const code = codeOf(to);
       const left = unused.get(to) ?? [...(answers.get(to) ?? [])];
       unused.set(to, left);
