@@ -14,6 +14,7 @@ import {
 } from '../../../core/index.js';
 import { entityKey } from '../../../core/operations/entity-command.js';
 import { MAX_EXPIRES_MS } from '../../../core/operations/key-value-command.js';
+import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import { acquire, call, commandsAfter, ephemeral, getLock, setFor } from './operations.js';
 import { Ranged } from './ranging.js';
 import { get, groupOf, set, startReadyCluster, textOf, type TestCluster } from './support.js';
@@ -22,6 +23,7 @@ const { got, doesNotExist } = KeyValueCode;
 const DAY_MS = 86_400_000;
 /** The factor that a drift of 5 percent adds. */
 const DRIFT = 105 / 95;
+const CLOCK_ERROR_MS = NODE_TUNING.maxClockErrorMs.default;
 
 let token = 0;
 
@@ -106,8 +108,8 @@ describe.each(['key', 'lock', 'timer'] as const)('a %s of 30 s', (kind) => {
       cluster.pass(200);
     });
 
-    // A key also ends by its date, which needs no allowance for drift.
-    expect(livedMs).toBeGreaterThan(kind === 'key' ? LIFE_MS : LIFE_MS * DRIFT);
+    // A key also ends when the clocks of a majority have passed its date by their allowed error.
+    expect(livedMs).toBeGreaterThan(kind === 'key' ? LIFE_MS + CLOCK_ERROR_MS : LIFE_MS * DRIFT);
     expect(livedMs).toBeLessThan(LIFE_MS * DRIFT + 3_500);
   });
 
@@ -136,7 +138,7 @@ it('a key keeps what is left of its time to live when its range is split off', (
   ranged.until(() => ranged.read('k/7') === doesNotExist);
 
   expect(ranged.ranges).toHaveLength(2);
-  expect(ranged.cluster.node(1).now - from).toBeGreaterThan(8_000);
+  expect(ranged.cluster.node(1).now - from).toBeGreaterThan(8_000 + CLOCK_ERROR_MS);
   expect(ranged.cluster.node(1).now - from).toBeLessThan(8_000 * DRIFT + 1_000);
 });
 
