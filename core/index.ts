@@ -74,4 +74,3 @@ export {
 export { type RaftInput, type RaftEffect, type RaftStep, stepRaft } from './raft/step.js';
 export { intentsIn } from './partition/transactions/blocking.js';
 export type * from './signature-types.js';
-export * from './deprecated.js';

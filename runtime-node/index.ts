@@ -18,4 +18,3 @@ export { openTransport } from './transport/transport.js';
 export type { TransportOptions } from './transport/options.js';
 export * from './client/index.js';
 export type * from './signature-types.js';
-export * from './deprecated.js';

@@ -38,4 +38,3 @@ export type { ClientContext, Workload } from './workload/workload.js';
 export { drawBelow, drawBetween, drawChance, drawOne, type Stream } from './world/chance.js';
 export { PropertyBroken } from './world/state.js';
 export type * from './signature-types.js';
-export * from './deprecated.js';

@@ -64,4 +64,3 @@ export type { Watch, WatchOptions } from './watch.js';
 export type { PlacementReport } from '../protocol/placement-report.js';
 export type { RangeMap } from '../protocol/range-answers.js';
 export type * from './signature-types.js';
-export * from './deprecated.js';

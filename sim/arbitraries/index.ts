@@ -6,4 +6,3 @@ export { scenario, storm, type Constraints } from '../store/arbitraries.js';
 export { entitySystem, type EntitySystem, type EntitySystemOptions } from '../store/entities/system.js';
 export type { EntityWorld, WorldProperties } from '../store/entities/application.js';
 export type { Cluster } from './faults.js';
-export * from './deprecated.js';

@@ -8,8 +8,8 @@ import { long } from '../support/tiers.js';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 test.each([
-  ['wavetank/core', ['createNode', 'describeNode', 'stepRaft', 'encodeFrame', 'partitionOfKey']],
-  ['wavetank/sim', ['run', 'stormScenario', 'checkLinearizable', 'replayTrace', 'createWorld']],
+  ['wavetank/core', ['createNode', 'stepRaft']],
+  ['wavetank/sim', ['run', 'stormScenario', 'checkLinearizable', 'replayTrace']],
   ['wavetank/fast-check', ['storm', 'scenario', 'fault']],
   ['wavetank/runtime-node', ['startServer']],
 ])('%s can be imported by itself', (name, expected) => {
@@ -22,11 +22,11 @@ test.each([
 
 long.it('every part comes with its types', () => {
   const source = [
-    "import type { NodeState } from 'wavetank/core';",
+    "import type { NodeOptions } from 'wavetank/core';",
     "import { run, stormScenario, type Report } from 'wavetank/sim';",
     "import type { ServerOptions } from 'wavetank/runtime-node';",
     'export const report: Report = run(stormScenario(7));',
-    'export type All = NodeState | ServerOptions;',
+    'export type All = NodeOptions | ServerOptions;',
   ].join('\n');
   const script = `
     import ts from 'typescript';

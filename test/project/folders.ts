@@ -55,8 +55,8 @@ export const FOLDERS: readonly string[] = ORDER.flatMap(([, folders]) => folders
 /** The store's folders without source files. */
 const STORE_FILES = under('runtime-node', 'grpc deploy');
 
-/** The entries that export names of several products, although they lie in the folder of one. */
-const MIXED_ENTRY = /^sim\/arbitraries\/(index|deprecated)\.ts$/;
+/** The entry that exports names of several products, although it lies in the folder of one. */
+const MIXED_ENTRY = 'sim/arbitraries/index.ts';
 
 /** The innermost listed folder of a file or a folder; undefined for none. */
 export function folderOf(path: string): string | undefined {
@@ -73,7 +73,7 @@ export function folderOf(path: string): string | undefined {
 export function productOf(file: string): Product {
   const source = file.replace(/^dist\//, '').replace(/\.js$/, '.ts');
   if (STORE_FILES.includes(source)) return 'store';
-  const folder = MIXED_ENTRY.test(source) ? undefined : folderOf(source);
+  const folder = source === MIXED_ENTRY ? undefined : folderOf(source);
   return ORDER.find(([, folders]) => folders.some((each) => each === folder))?.[0] ?? 'tools';
 }
 

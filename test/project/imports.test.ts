@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { CLIENT_MAY_LOAD, FOLDERS, folderOf, productOf } from './folders.js';
 
 const ROOT = join(import.meta.dirname, '../..');
-const ENTRY = /\/(index|signature-types|deprecated|wavetank)\.ts$/;
+const ENTRY = /\/(index|signature-types|wavetank)\.ts$/;
 const EXAMPLE = /^runtime-node\/examples\//;
 const IMPORT = /^(?:import|export) (type )?(?:[^;'=]*? from )?'(\.[^']*)\.js'|\bimport\('(\.[^']*)\.js'\)/gm;
 

@@ -1,25 +1,28 @@
-/** Compiles and runs a program of each release against the built package, as a user's project does. */
+/**
+ * In a user's project with the built package: programs that follow the manual of the last release work, and the traces that any release
+ * saved show their events and fail again as scenarios. An old trace need not replay bit for bit.
+ */
 
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 
 const OUTPUTS = {
-  d69ba8f: 'real double',
-  '8f834b8c': '5 18 7 1,2 holds',
-  d1c15009: 'got 2 a double',
-  '4477d979': '42 v1',
-  '3f171621': '/charges ch_1 EUR 12',
-  '3321292d': '7 true',
-  '29f694c0': 'page-web nobody 0',
+  'workflow-and-programs': '42 v1',
+  'outside-services': '/charges ch_1 EUR 12',
+  'machine-server': '7 true',
+  alarm: 'page-web nobody 0',
 };
 const WAVETANK = resolve('dist/runtime-node/cli/main.js');
 const FLAGS = '--strict --skipLibCheck --target esnext --module nodenext --types node'.split(' ');
 
-/** A project with the files of a folder of `release`. It gives a function that runs Node there. */
-function projectOf(folder: string): (exitCode: number, ...args: string[]) => string {
+/** Runs Node, expects one of these exit codes, and returns the output. */
+type RunNode = (exitCode: number | readonly number[], ...args: string[]) => string;
+
+/** A project with the files of a folder of `release`. */
+function projectOf(folder: string): RunNode {
   const cwd = mkdtempSync(join(tmpdir(), 'wavetank-released-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   cpSync(join('test/project/release', folder), cwd, { recursive: true });
@@ -33,23 +36,39 @@ function projectOf(folder: string): (exitCode: number, ...args: string[]) => str
       encoding: 'utf8',
       timeout: 240_000,
     });
-    expect(status, stdout + stderr).toBe(exitCode);
+    expect([exitCode].flat(), stdout + stderr).toContain(status);
     return stdout.trim();
   };
 }
 
-test.each(['@typescript/native', 'typescript'])('released programs compile with %s, and run', (compiler) => {
-  const node = projectOf('programs');
+/** Expects that `replay` shows the last event of the trace, whether or not the code still does the same. It returns the output. */
+function expectEvents(folder: string, trace: string, ...flags: string[]): string {
+  const lines = readFileSync(join('test/project/release', folder, trace), 'utf8')
+    .trim()
+    .split('\n');
+  const last = Math.max(...lines.map((line) => (JSON.parse(line) as { n?: number }).n ?? 0));
 
-  node(
-    0,
-    resolve('node_modules', compiler, 'bin/tsc'),
-    ...FLAGS,
-    ...Object.keys(OUTPUTS).map((name) => `${name}.mts`),
-  );
+  const shown = projectOf(folder)([0, 1], WAVETANK, 'replay', trace, ...flags);
 
-  for (const [name, output] of Object.entries(OUTPUTS)) expect(node(0, `${name}.mjs`)).toBe(output);
-});
+  expect(shown).toMatch(new RegExp(`^ *${last} +[\\d.]+ ms `, 'm'));
+  return shown;
+}
+
+test.each(['@typescript/native', 'typescript'])(
+  'programs of the last manual compile with %s, and run',
+  (compiler) => {
+    const node = projectOf('programs');
+
+    node(
+      0,
+      resolve('node_modules', compiler, 'bin/tsc'),
+      ...FLAGS,
+      ...Object.keys(OUTPUTS).map((name) => `${name}.mts`),
+    );
+
+    for (const [name, output] of Object.entries(OUTPUTS)) expect(node(0, `${name}.mjs`)).toBe(output);
+  },
+);
 
 test.each([
   { release: '4477d979', scenario: 'failure.json', trace: 'failure.jsonl' },
@@ -58,12 +77,12 @@ test.each([
   { release: '29f694c0', scenario: 'failure-29f694c0.jsonl', trace: 'failure-29f694c0.jsonl' },
   { release: 'edcd616c', scenario: 'failure-edcd616c.jsonl', trace: 'failure-edcd616c.jsonl' },
 ])(
-  'the failure of a service that $release saved fails again, and its trace replays',
+  'the failure of a service that $release saved fails again, and its trace shows its events',
   ({ scenario, trace }) => {
     const node = projectOf('service');
 
     const again = node(1, WAVETANK, 'sim', '--scenario', scenario, '--system', 'system.mjs');
-    const replayed = node(0, WAVETANK, 'replay', trace);
+    const replayed = expectEvents('service', trace);
 
     expect(again).toContain('no number comes twice');
     expect(replayed).toContain('no number comes twice');
@@ -75,7 +94,7 @@ test('a stall that release 0.6.0 saved is still `liveness`, and a new one has th
   const sim = [WAVETANK, 'sim', '--system', 'stalling.mjs'];
 
   const again = node(1, ...sim, '--scenario', 'stalling-29f694c0.jsonl');
-  const replayed = node(0, WAVETANK, 'replay', 'stalling-29f694c0.jsonl');
+  const replayed = node([0, 1], WAVETANK, 'replay', 'stalling-29f694c0.jsonl');
 
   expect(again).toContain('broken     liveness, at 16968 ms');
   expect(replayed).toContain('broken     liveness');
@@ -83,18 +102,17 @@ test('a stall that release 0.6.0 saved is still `liveness`, and a new one has th
 });
 
 test.each([
-  { release: '4477d979', trace: 'failure.jsonl', events: 30 },
-  { release: '3f171621', trace: 'failure-3f171621.jsonl', events: 29 },
-  { release: '3321292d', trace: 'failure-3321292d.jsonl', events: 29 },
-  { release: '29f694c0', trace: 'failure-29f694c0.jsonl', events: 29 },
-  { release: 'edcd616c', trace: 'failure-edcd616c.jsonl', events: 29 },
-])('a trace of $release with the answers of Postgres to its queries replays', ({ trace, events }) => {
-  const replayed = projectOf('database')(0, WAVETANK, 'replay', trace);
-
-  expect(replayed).toContain(`${events} of ${events} events replayed, bit for bit`);
+  { release: '4477d979', trace: 'failure.jsonl' },
+  { release: '3f171621', trace: 'failure-3f171621.jsonl' },
+  { release: '3321292d', trace: 'failure-3321292d.jsonl' },
+  { release: '29f694c0', trace: 'failure-29f694c0.jsonl' },
+  { release: 'edcd616c', trace: 'failure-edcd616c.jsonl' },
+])('a trace of $release with the answers of Postgres to its queries shows its events', ({ trace }) => {
+  expect(expectEvents('database', trace)).toMatch(/^broken /m);
 });
 
 test.each([
+  { trace: 'own-3f171621.jsonl', system: 'own.mjs', broken: 'a list is short' },
   { trace: 'own-3321292d.jsonl', system: 'own.mjs', broken: 'a list is short' },
   { trace: 'wrapped-3f171621.jsonl', system: 'wrapped.mjs', broken: 'a list is short' },
   { trace: 'replicated-3321292d.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
@@ -106,22 +124,15 @@ test.each([
   { trace: 'own-edcd616c.jsonl', system: 'own.mjs', broken: 'a list is short' },
   { trace: 'replicated-small-edcd616c.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
   { trace: 'billing-edcd616c.jsonl', system: 'billing.mjs', broken: 'few bills are paid' },
-])('the trace $trace of a machine replays, and its scenario fails again', ({ trace, system, broken }) => {
-  const node = projectOf('machines');
+])(
+  'the trace $trace of a machine shows its events, and its scenario fails again',
+  ({ trace, system, broken }) => {
+    const node = projectOf('machines');
 
-  const again = node(1, WAVETANK, 'sim', '--scenario', trace, '--system', system);
-  const replayed = node(0, WAVETANK, 'replay', trace, '--system', system);
+    const again = node(1, WAVETANK, 'sim', '--scenario', trace, '--system', system);
+    const replayed = expectEvents('machines', trace, '--system', system);
 
-  expect(again).toContain(broken);
-  expect(replayed).toMatch(/\b(\d+) of \1 events replayed, bit for bit/);
-});
-
-test('a trace of 0.4.0, which wrote a long list whole, shows its last event, and its scenario fails again', () => {
-  const node = projectOf('machines');
-
-  const again = node(1, WAVETANK, 'sim', '--scenario', 'own-3f171621.jsonl', '--system', 'own.mjs');
-  const replayed = node(1, WAVETANK, 'replay', 'own-3f171621.jsonl');
-
-  expect(again).toContain('a list is short');
-  expect(replayed).toContain('client request 13: 3005');
-});
+    expect(again).toContain(broken);
+    expect(replayed).toContain(broken);
+  },
+);

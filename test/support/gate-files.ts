@@ -59,7 +59,6 @@ export const SLOW: readonly string[] = [
   'test/core/wire/schema.test.ts',
   'test/project/exports.test.ts',
   'test/project/lint.test.ts',
-  'test/project/release.test.ts',
   'test/project/small-packages.test.ts',
   'test/runtime-node/cli/program.test.ts',
   'test/runtime-node/cli/sim.test.ts',

@@ -31,14 +31,9 @@ interface Module {
 
 /**
  * @param folder has the declarations that tsc wrote. `entries` and the result have paths from there.
- * @param leftOut matches the files whose names an entry does not pass on with `export *`.
  * @throws Error for a type that a project without other packages would lack.
  */
-export function declarationsFor(
-  folder: string,
-  entries: readonly string[],
-  leftOut: RegExp,
-): ReadonlyMap<string, string> {
+export function declarationsFor(folder: string, entries: readonly string[]): ReadonlyMap<string, string> {
   const modules = new Map<string, Module>();
 
   function moduleAt(file: string): Module {
@@ -50,7 +45,7 @@ export function declarationsFor(
   }
 
   function exportsOf(file: string): Iterable<string> {
-    return leftOut.test(file) ? [] : moduleAt(file).exports.keys();
+    return moduleAt(file).exports.keys();
   }
 
   function keepExport(file: string, name: string): void {

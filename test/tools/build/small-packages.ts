@@ -1,11 +1,11 @@
 /**
- * A step of `npm run build`: the packages for production code, in `dist/packages`. Each has entries of `wavetank` without their deprecated
- * names, as ES modules and as CommonJS. Libraries are bundled, so they have no dependencies.
+ * A step of `npm run build`: the packages for production code, in `dist/packages`. Each has entries of `wavetank`, as ES modules
+ * and as CommonJS. Libraries are bundled, so they have no dependencies.
  */
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { rolldown, type Plugin } from 'rolldown';
+import { rolldown } from 'rolldown';
 import { declarationsFor } from './declarations.js';
 import { BETWEEN_LICENSES, licensesOf } from './licenses.js';
 
@@ -37,12 +37,6 @@ const FORMATS = [
 
 /** The types of the clients name `AsyncDisposable`, which no `target` includes. */
 const DISPOSABLE = '/// <reference lib="esnext.disposable" />\n';
-const DEPRECATED = /[\\/]deprecated\.(d\.)?ts$/;
-
-const withoutDeprecated: Plugin = {
-  name: 'without-deprecated',
-  load: { filter: { id: DEPRECATED }, handler: () => 'export {};' },
-};
 
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const json = (value: object): string => `${JSON.stringify(value, null, 2)}\n`;
@@ -56,7 +50,6 @@ async function buildPackage(name: string, small: SmallPackage): Promise<void> {
   const types = declarationsFor(
     join(ROOT, 'dist'),
     entries.map(([, source]) => `runtime-node/${source}/index.d.ts`),
-    DEPRECATED,
   );
   const modules: string[] = [];
   for (const [entry, source] of entries) {
@@ -66,7 +59,6 @@ async function buildPackage(name: string, small: SmallPackage): Promise<void> {
       platform: source === 'client' ? 'node' : 'neutral',
       // Node 20 has no `await using`.
       transform: { target: 'es2023' },
-      plugins: [withoutDeprecated],
     });
     for (const { format, folder, top } of FORMATS) {
       const { output } = await bundle.generate({

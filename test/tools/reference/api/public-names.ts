@@ -8,7 +8,6 @@ export interface PublicName {
   /** Such as `wavetank/client`. */
   readonly entry: string;
   readonly name: string;
-  readonly isDeprecated: boolean;
   /** One for each overload, or a value and a type of one name. */
   readonly declarations: readonly ts.Node[];
   readonly comment: string;
@@ -48,8 +47,6 @@ function readApi(): PublicApi {
         return {
           entry,
           name: symbol.name,
-          isDeprecated:
-            symbol.declarations?.some((each) => ts.getJSDocDeprecatedTag(each) !== undefined) === true,
           declarations: declarationsOf(original),
           comment: ts.displayPartsToString(original.getDocumentationComment(checker)),
         };

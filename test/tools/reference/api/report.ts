@@ -13,10 +13,10 @@ export function apiReport(): string {
   const { checker, names } = publicApi();
   const exported = new Set(names.flatMap(({ declarations }) => declarations));
   const firstPlace = new Map<ts.Node | undefined, string>();
-  const lines = names.map(({ entry, name, isDeprecated, declarations }) => {
+  const lines = names.map(({ entry, name, declarations }) => {
     const text = firstPlace.get(declarations[0]) ?? declarations.map(inOneLine).join(' ');
     if (!firstPlace.has(declarations[0])) firstPlace.set(declarations[0], `see ${entry} ${name}`);
-    return `${entry} ${name}${isDeprecated ? ' (deprecated)' : ''}: ${text}`;
+    return `${entry} ${name}: ${text}`;
   });
   const used = usedBy(checker, [...exported]).filter((node) => !exported.has(node));
   const inner = used.map((node) => `not exported: ${inOneLine(node)}`).sort();

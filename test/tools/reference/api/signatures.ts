@@ -1,4 +1,4 @@
-/** The declarations that supported signatures name, directly or through others. The search ends at a type with the tag `@opaque`. */
+/** The declarations that public signatures name, directly or through others. The search ends at a type with the tag `@opaque`. */
 
 import ts from 'typescript';
 import { declarationsOf, originalOf, printed, publicApi } from './public-names.js';
@@ -11,7 +11,7 @@ export interface Named {
    * A `missing` type must be exported or made opaque.
    */
   readonly kind: 'opaque' | 'part' | 'missing';
-  /** The supported declaration that led to it. */
+  /** The exported declaration that led to it. */
   readonly owner: ts.Node;
 }
 
@@ -22,12 +22,10 @@ const NAMED =
   ts.SymbolFlags.Function |
   ts.SymbolFlags.BlockScopedVariable;
 
-/** The names that only signatures use, and that no entry supports. */
+/** The names that only signatures use, and that no entry exports. */
 export function namedBySignatures(): readonly Named[] {
   const { checker, names } = publicApi();
-  const supported = new Set(
-    names.flatMap(({ isDeprecated, declarations }) => (isDeprecated ? [] : declarations)),
-  );
+  const exported = new Set(names.flatMap(({ declarations }) => declarations));
   const found = new Map<ts.Node, Named>();
 
   function visit(node: ts.Node, owner: ts.Node): void {
@@ -35,7 +33,7 @@ export function namedBySignatures(): readonly Named[] {
     const symbol = ts.isIdentifier(node) ? checker.getSymbolAtLocation(node) : undefined;
     const original = symbol && originalOf(checker, symbol);
     for (const each of original !== undefined && original.flags & NAMED ? declarationsOf(original) : []) {
-      if (supported.has(each) || found.has(each) || each.getSourceFile().fileName.includes('/node_modules/'))
+      if (exported.has(each) || found.has(each) || each.getSourceFile().fileName.includes('/node_modules/'))
         continue;
       const kind = kindOf(each);
       found.set(each, { name: original?.name ?? '', node: each, kind, owner });
@@ -44,7 +42,7 @@ export function namedBySignatures(): readonly Named[] {
     ts.forEachChild(node, (child) => visit(child, owner));
   }
 
-  for (const node of supported) if (kindOf(node) !== 'opaque') visit(node, node);
+  for (const node of exported) if (kindOf(node) !== 'opaque') visit(node, node);
   return [...found.values()];
 }
 

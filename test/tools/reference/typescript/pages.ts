@@ -1,4 +1,4 @@
-/** The reference of the supported TypeScript API: an index, and a page for each entry. */
+/** The reference of the TypeScript API: an index, and a page for each entry. */
 
 import { basename } from 'node:path';
 import ts from 'typescript';
@@ -7,12 +7,12 @@ import { described, namedBySignatures } from '../api/signatures.js';
 import { anchorOf, code, codeBlock, page, table } from '../markdown.js';
 import { ENTRIES, pageOf } from './entries.js';
 
-const supported = publicApi().names.filter(({ isDeprecated }) => !isDeprecated);
+const exported = publicApi().names;
 const named = namedBySignatures();
 
 /** A name that several entries export is described under the one that is nearest to its source. */
 const homes = new Map<ts.Node | undefined, PublicName>();
-for (const name of supported)
+for (const name of exported)
   if ((homes.get(name.declarations[0])?.entry ?? 'wavetank') === 'wavetank')
     homes.set(name.declarations[0], name);
 
@@ -21,7 +21,7 @@ const isType = ({ declarations }: PublicName): boolean =>
   declarations.every((node) => ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node));
 
 export function indexPage(): string {
-  const missing = supported.find(({ entry }) => !(entry in ENTRIES));
+  const missing = exported.find(({ entry }) => !(entry in ENTRIES));
   if (missing !== undefined) throw new Error(`add the entry ${missing.entry} to entries.ts`);
   const opaque = new Set(named.flatMap(({ kind, name }) => (kind === 'opaque' ? name : [])));
   return page('TypeScript API', [
@@ -30,20 +30,19 @@ export function indexPage(): string {
       ['Entry', 'Use it to'],
       Object.entries(ENTRIES).map(([entry, { purpose }]) => [`[${code(entry)}](${pageOf(entry)})`, purpose]),
     ),
-    'The pages have the supported names. Other names that a release exported keep working. They are marked `@deprecated` and are not listed.',
     '## Opaque types',
     'Each type in a signature is on one of the pages, except for these. Pass their values on as you got them. Their members are for Wavetank itself.',
     `${[...opaque].sort().map(code).join(', ')}.`,
   ]);
 }
 
-/** @throws Error if `entries.ts` has a name that the entry does not support. */
+/** @throws Error if `entries.ts` has a name that the entry does not export. */
 export function entryPage(entry: string): string {
   const { purpose = '', first: firstNames = '' } = ENTRIES[entry] ?? {};
-  const names = supported.filter((name) => name.entry === entry);
+  const names = exported.filter((name) => name.entry === entry);
   const first = firstNames.split(/\s+/).map((word) => {
     const found = names.find(({ name }) => name === word);
-    if (found === undefined) throw new Error(`${entry} has no supported name ${word}: correct entries.ts`);
+    if (found === undefined) throw new Error(`${entry} does not export ${word}: correct entries.ts`);
     return found;
   });
   const others = names.filter((name) => !first.includes(name));
@@ -73,7 +72,7 @@ function section(title: string, blocks: readonly string[]): readonly string[] {
 
 /** Anchors ignore case, so `Program` needs another heading than `program`. */
 function headingOf(own: PublicName): string {
-  const isTaken = supported.some(
+  const isTaken = exported.some(
     ({ entry, name }) => entry === own.entry && name !== own.name && anchorOf(name) === anchorOf(own.name),
   );
   return isTaken && isType(own) ? `${own.name} (type)` : own.name;

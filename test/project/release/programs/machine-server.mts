@@ -13,7 +13,7 @@ import {
   type ReplicatedDefinition,
 } from 'wavetank';
 import { DEFAULT_RAFT_OPTIONS } from 'wavetank/core';
-import { SILENT_LOG, startMachineServer, type MachineServer } from 'wavetank/runtime-node';
+import { createLog, startMachineServer, type MachineServer } from 'wavetank/runtime-node';
 import { check } from 'wavetank/test';
 
 interface Sum {
@@ -44,7 +44,7 @@ const node: MachineServer = await startMachineServer(system, {
   clientAddress: anyPort,
   peerAddress: anyPort,
   dataFolder: mkdtempSync('data-'),
-  log: SILENT_LOG,
+  log: createLog('silent', {}),
   onFatal: () => process.exit(1),
 });
 const real = createReplicatedClient(system, {

@@ -1,4 +1,4 @@
-/** Uses the timers, effects and watches of a replicated service, a named idempotency key, and the checks of release 0.6.0. */
+/** Uses the timers, effects and watches of a replicated service, a named idempotency key, and its checks. */
 
 import { mkdtempSync } from 'node:fs';
 import fc from 'fast-check';
