@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { defineSystem } from '../../../sim/index.js';
-import { readHostRequest } from '../../../sim/processes/stored-requests.js';
-import type { Fault } from '../../../sim/scenario/fault.js';
-import { parseScenario } from '../../../sim/scenario/schema.js';
-import { readFault } from '../../../sim/scenario/stored-faults.js';
-import { chooseProfile } from '../../../sim/system/choose-profile.js';
-import { systemsOf } from '../../../sim/system/rules.js';
-import { runSystem } from '../../../sim/system/run.js';
+import { defineSystem } from '../../../../sim/index.js';
+import { readHostRequest } from '../../../../sim/processes/stored-requests.js';
+import type { Fault } from '../../../../sim/scenario/fault.js';
+import { parseScenario } from '../../../../sim/scenario/schema.js';
+import { readFault } from '../../../../sim/scenario/stored-faults.js';
+import { chooseProfile } from '../../../../sim/system/choose-profile.js';
+import { systemsOf } from '../../../../sim/system/rules.js';
+import { runSystem } from '../../../../sim/system/run.js';
 
 const window = { atMs: 1, untilMs: 9, target: { node: 1 } };
 const FORMS = [

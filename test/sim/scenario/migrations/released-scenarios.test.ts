@@ -1,0 +1,39 @@
+/** `released/` has a scenario of the store from each release, as that release saved it. Never edit them. */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { parseScenario, parseTrace, run, type KeyValueScenario } from '../../../../sim/index.js';
+import type { KeyValueSettings } from '../../../../sim/store/settings.js';
+import { SCENARIO_FOLDER } from '../../../tools/bug-bank/guards.js';
+
+const RELEASED = join(import.meta.dirname, 'released');
+const TRACES = join(SCENARIO_FOLDER, '..');
+
+const read = (name: string): unknown => JSON.parse(readFileSync(join(RELEASED, name), 'utf8'));
+
+function opened(json: unknown): KeyValueScenario {
+  const parsed = parseScenario<KeyValueSettings>(json);
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  return parsed.scenario;
+}
+
+describe('a scenario of a release', () => {
+  it.each(readdirSync(RELEASED))('opens and runs: %s', (name) => {
+    const report = run(opened(read(name)));
+
+    expect(report.failure).toBeUndefined();
+    expect(report.verdict).toBe('valid');
+    expect(report.answered).toBeGreaterThan(0);
+  });
+
+  it.each(readdirSync(TRACES).filter((name) => name.endsWith('.jsonl')))(
+    'opens from the trace %s',
+    (name) => {
+      const text = readFileSync(join(TRACES, name), 'utf8');
+      const { scenario } = JSON.parse(text.slice(0, text.indexOf('\n'))) as { scenario: unknown };
+
+      expect(opened(scenario)).toEqual(parseTrace(text).header.scenario);
+    },
+  );
+});
