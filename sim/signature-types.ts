@@ -61,7 +61,6 @@ export type {
   ProgramFault,
   ServiceFaultKind,
   SessionFaultKind,
-  SocketFault,
   StepTrigger,
   SwappedDisk,
   Target,

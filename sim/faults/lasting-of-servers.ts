@@ -39,7 +39,6 @@ export function lastingOfServers(
   return {
     seed,
     draws: 'by time',
-    namesStalls: true,
     network: {
       minDelayUs: 100,
       maxDelayUs: 500,

@@ -95,7 +95,7 @@ export function withLasting<Settings>(
     ...(hasLoad && { thinkMs }),
     slackMs: Math.ceil(paceMs / 4),
   };
-  return { ...scenario, namesStalls: true, calm: { ...calm, lasting } };
+  return { ...scenario, calm: { ...calm, lasting } };
 }
 
 /**
@@ -133,7 +133,7 @@ export function withSpike<Settings>(
     measureMs: ms(SPIKE.measure),
     slackMs: 0,
   };
-  return { ...scenario, namesStalls: true, calm: { ...calm, lasting } };
+  return { ...scenario, calm: { ...calm, lasting } };
 }
 
 /** Whether the author has said that the system survives lasting faults. */

@@ -4,7 +4,6 @@ import { isInGroup } from '../faults/node-groups.js';
 import type { Fault, Target } from '../scenario/scenario.js';
 import { kindOf } from '../scenario/fault-kinds.js';
 import { describeLasting, isOfLink, type LastingRecord } from '../scenario/lasting.js';
-import { readFault } from '../scenario/stored-faults.js';
 import type { Wording } from '../scenario/wording.js';
 import { formatFault } from '../story/fault-words.js';
 import { wordingOf } from '../system/form-of.js';
@@ -67,7 +66,7 @@ function isCutting({ condition, sinceUs }: LastingRecord, atUs: number): boolean
 }
 
 function faultsOf({ trace }: Timeline): readonly Fault[] {
-  return trace.header.scenario.faults.map(readFault);
+  return trace.header.scenario.faults;
 }
 
 function targetNode(timeline: Timeline, target: Target, atMs: number): number | undefined {

@@ -6,6 +6,7 @@ import { isRecording } from '../recording/format.js';
 import { openRecordingOfMachines } from '../recording/of-machines.js';
 import type { OpenedRecording, RecordingOptions } from '../recording/open.js';
 import { count, microseconds } from '../scenario/fault-shapes.js';
+import { migrateTrace } from '../scenario/migrations/migrate.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { Shape } from '../scenario/shape.js';
 import { formOf } from '../system/form-of.js';
@@ -111,14 +112,14 @@ function openTrace(
   const known = isExplored ? systems.map((one) => formOf(one).exploring.abstraction ?? one) : systems;
   const system = systemNamed(scenario.system, known, store);
   if (system === undefined) {
-    const run = replayedRun(trace, undefined);
+    const run = replayedRun(migrateTrace(trace, undefined), undefined);
     run.record.notes.push(`Only the steps are shown, and no states: ${needsCode(scenario.system)}`);
     return { run };
   }
-  requireScenario(scenario, system);
+  const current = requireScenario(scenario, system);
   return {
-    run: replayedRun(trace, subjectOf(system, trace.header.scenario)),
-    ...(isExplored ? {} : { origin: { system, scenario } }),
+    run: replayedRun({ header: { ...header, scenario: current }, lines }, subjectOf(system, current)),
+    ...(isExplored ? {} : { origin: { system, scenario: current } }),
   };
 }
 

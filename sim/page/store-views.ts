@@ -1,7 +1,6 @@
 /** All of the viewer that needs the store's code. The viewer asks for it only when it opens such a thing. */
 
 import { openRecording } from '../store/recording.js';
-import { keyValueRules } from '../store/schema.js';
 import { keyValueSystem } from '../store/system.js';
 import { keyValueSubject } from '../store/trace/key-value-subject.js';
 import type { AnySystem } from '../system/system.js';
@@ -11,7 +10,7 @@ import { openLesson } from './lessons/open-lesson.js';
 import type { StoreViews } from './open-session.js';
 
 export const STORE_VIEWS: StoreViews = {
-  system: { ...keyValueSystem(), subject: keyValueSubject, rules: keyValueRules } as unknown as AnySystem,
+  system: { ...keyValueSystem(), subject: keyValueSubject } as unknown as AnySystem,
   openRecording,
   exploredRun,
   openExported,

@@ -3,8 +3,8 @@
  * further field that tells the real request.
  */
 
-import type { FaultOf } from '../scenario/fault.js';
-import { readFault } from '../scenario/stored-faults.js';
+import { migrateFault } from '../scenario/migrations/faults.js';
+import type { Stored } from '../scenario/migrations/stored.js';
 import type { HostFault, HostRequest } from './protocol.js';
 
 interface Released {
@@ -14,7 +14,7 @@ interface Released {
     readonly fault: 'full disk' | 'slow disk' | 'kill at a file change';
     readonly amount: number;
   };
-  readonly ofSockets?: FaultOf<'Isolate'>;
+  readonly ofSockets?: Stored;
   readonly lostMs?: number;
   readonly order?: Extract<HostRequest, { readonly type: 'SendRequest' }>['order'];
 }
@@ -27,7 +27,7 @@ export function readHostRequest(stored: unknown): HostRequest {
 }
 
 function faultIn({ fault, ofFiles, ofSockets, lostMs }: Released): HostFault {
-  if (ofSockets !== undefined) return readFault(ofSockets) as HostFault;
+  if (ofSockets !== undefined) return migrateFault(ofSockets) as HostFault;
   if (ofFiles?.fault === 'full disk') return { type: 'FullDisk', freeBytes: ofFiles.amount };
   if (ofFiles?.fault === 'slow disk') return { type: 'SlowDisk', syncMs: ofFiles.amount };
   if (ofFiles !== undefined) return { type: 'KillAtFileChange', nth: ofFiles.amount };

@@ -315,7 +315,6 @@ function stormOf(plan: ProcessStormPlan, profile: ProfileName, seed: number): Sc
     system: plan.name,
     seed,
     draws: 'by time',
-    ...(plan.named?.eventually !== undefined && { namesStalls: true }),
     nodes,
     settings: plan.env((name, n) => drawBelow(streamOf(seed, 'setting', name), n, 0)),
     network: {

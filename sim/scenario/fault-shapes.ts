@@ -128,24 +128,7 @@ const FAULTS: {
     fields: { readonly [F in Exclude<keyof Extract<Fault, { readonly type: T }>, 'type' | 'atStep'>]: Shape },
   ];
 } = {
-  Isolate: [
-    'No message passes between the target and the others.',
-    {
-      atMs,
-      untilMs,
-      target,
-      only: {
-        type: 'choice',
-        about: 'The form of BreakConnection, FailLookups and SessionFault in release 0.3.0.',
-        of: ['reset', 'close', 'stalled lookups', 'failed lookups', ...SESSION_FAULTS],
-      },
-      lateMs,
-      atByte,
-      afterWrites: count('With `only`: the number of writes that pass first.'),
-      sparedBytes,
-      again,
-    },
-  ],
+  Isolate: ['No message passes between the target and the others.', { atMs, untilMs, target }],
   Deafen: ['The target receives no messages, but its own arrive.', { atMs, untilMs, target }],
   Mute: ['The messages of the target are lost, but it receives those of others.', { atMs, untilMs, target }],
   Split: ['No message passes between the nodes of the side and the others.', { atMs, untilMs, side }],
@@ -265,17 +248,7 @@ const FAULTS: {
       driftPpm: count('Parts per million by which they run fast; negative for slow.', -900_000, 10_000_000),
     },
   ],
-  Crash: [
-    "The target's process ends, and starts again from its disk.",
-    {
-      atMs,
-      untilMs,
-      target,
-      signal: { type: 'choice', about: 'The form of Signal in release 0.3.0.', of: ['SIGKILL', 'SIGTERM'] },
-      atFileChange: count('The form of KillAtFileChange in release 0.3.0.', 1),
-      lostMs: milliseconds('The form of Failover in release 0.3.0.'),
-    },
-  ],
+  Crash: ["The target's process ends, and starts again from its disk.", { atMs, untilMs, target }],
   CrashAtWrite: ['The target crashes when it next writes to its disk.', { atMs, downMs, target }],
   CrashLoop: [
     'The target crashes again and again.',
@@ -288,15 +261,7 @@ const FAULTS: {
     },
   ],
   Blackout: ['All nodes crash at once, and start again one after another.', { atMs, untilMs }],
-  Pause: [
-    "The target's process is paused, and its inputs wait.",
-    {
-      atMs,
-      untilMs,
-      target,
-      only: { type: 'choice', about: 'The form of SlowReader in release 0.3.0.', of: ['reading'] },
-    },
-  ],
+  Pause: ["The target's process is paused, and its inputs wait.", { atMs, untilMs, target }],
   KillChild: [
     'One child process of a program gets SIGKILL.',
     {
@@ -403,13 +368,10 @@ const FAULTS: {
 
 /** The optional fields of each type of fault. */
 const OPTIONAL: { readonly [T in Fault['type']]?: readonly (keyof FaultOf<T> & string)[] } = {
-  Isolate: ['only', 'lateMs', 'atByte', 'afterWrites', 'sparedBytes', 'again'],
   Squall: ['stepRule', 'lateTypes', 'chain'],
   MessageFault: ['to'],
   FullDisk: ['freeBytes'],
   BitRot: ['how'],
-  Crash: ['signal', 'atFileChange', 'lostMs'],
-  Pause: ['only'],
   BreakConnection: ['atByte', 'skip', 'sparedBytes', 'again'],
   SessionFault: ['skip', 'lateMs'],
 };

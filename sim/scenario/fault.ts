@@ -49,20 +49,10 @@ export const SESSION_FAULTS = [
 /** A kind of fault of a database's session. */
 export type SessionFaultKind = (typeof SESSION_FAULTS)[number];
 
-/** The fields with which release 0.3.0 wrote a `SessionFault`, `BreakConnection` or `FailLookups` as an `Isolate`. They are still read. */
-export interface SocketFault {
-  readonly only?: 'reset' | 'close' | 'stalled lookups' | 'failed lookups' | SessionFaultKind;
-  readonly lateMs?: number;
-  readonly atByte?: number;
-  readonly afterWrites?: number;
-  readonly sparedBytes?: number;
-  readonly again?: number;
-}
-
 /** A fault of links, messages or connections. */
 export type NetworkFault =
   /** No message passes between the target and the others. */
-  | ({ readonly type: 'Isolate' } & TimedFault & SocketFault)
+  | ({ readonly type: 'Isolate' } & TimedFault)
   /** The target receives no messages, but its own arrive. */
   | ({ readonly type: 'Deafen' } & TimedFault)
   /** The target's messages are lost, but it receives those of others. */
@@ -213,23 +203,15 @@ export type ClockFault =
 /** A fault that ends, stops or slows a process. */
 export type ProcessFault =
   /** The target loses power, and starts again from its disk. */
-  | ({
-      readonly type: 'Crash';
-      /** Only in scenarios of release 0.3.0, which wrote a `Signal` as a `Crash` with this field. */
-      readonly signal?: 'SIGKILL' | 'SIGTERM';
-      /** Only in scenarios of release 0.3.0, which wrote a `KillAtFileChange` as a `Crash` with this field. */
-      readonly atFileChange?: number;
-      /** Only in scenarios of release 0.3.0, which wrote a `Failover` as a `Crash` with this field. */
-      readonly lostMs?: number;
-    } & TimedFault)
+  | ({ readonly type: 'Crash' } & TimedFault)
   /** The target crashes at the moment when it next hands a write to its disk. */
   | { readonly type: 'CrashAtWrite'; readonly atMs: number; readonly downMs: number; readonly target: Target }
   /** The target crashes again and again: up for `upMs`, down for `downMs`. */
   | ({ readonly type: 'CrashLoop'; readonly upMs: number; readonly downMs: number } & TimedFault)
   /** All nodes crash at once, and start again one after another. */
   | ({ readonly type: 'Blackout' } & Window)
-  /** The target's process is paused, and its inputs wait. Release 0.3.0 wrote a `SlowReader` as a `Pause` with `only`. */
-  | ({ readonly type: 'Pause'; readonly only?: 'reading' } & TimedFault)
+  /** The target's process is paused, and its inputs wait. */
+  | ({ readonly type: 'Pause' } & TimedFault)
   /** Every turn of the target takes `turnUs` longer. */
   | ({ readonly type: 'SlowNode'; readonly turnUs: number } & TimedFault);
 

@@ -69,11 +69,6 @@ export interface Scenario<Settings = unknown> {
    */
   readonly restartsAfterThrow?: boolean;
   /**
-   * A run of a machine or of programs that waits in vain for an `eventually` fails with the name of that check. When absent, as in
-   * the scenarios of releases before 0.7.0, it fails with the name `liveness`.
-   */
-  readonly namesStalls?: boolean;
-  /**
    * With `service`, all requests must be answered after the faults have ended. With `refusal`, the faults destroy more than the
    * system claims to survive: it may stop answering, but must not answer wrongly.
    */

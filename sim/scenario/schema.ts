@@ -11,11 +11,12 @@ import { changesMembers, destroyed, hasChain, isOrder, type Fault } from './faul
 import { canActOn, kindOf, type HostKind } from './fault-kinds.js';
 import { highestNodeOf, INTERVENTION_SHAPES } from './intervention.js';
 import { isFault, LASTING_SHAPE, type LastingSettings, type Spike } from './lasting.js';
+import { migrateScenario } from './migrations/migrate.js';
+import type { Migration } from './migrations/stored.js';
 import { machinesOf, type Scenario } from './scenario.js';
 import { checkSchedule, scheduleShape } from './schedule-shape.js';
 import { checkShape, suggest, toJsonSchema, type Problem, type RecordShape, type Shape } from './shape.js';
 import type { Disruption } from './step-rule.js';
-import { withCurrentFaults } from './stored-faults.js';
 
 export { describeProblem, type Problem } from './shape.js';
 
@@ -40,6 +41,8 @@ export interface SystemRules {
   readonly compares?: boolean;
   /** The kind of each node's host; machines when absent. */
   readonly hosts?: readonly HostKind[];
+  /** Converts what an earlier release has stored, before the shape is checked. @internal */
+  readonly migrate?: Migration;
   /** The system's own checks of a scenario whose fields all have the right types. Returns the problems found. */
   check(scenario: Scenario): readonly Problem[];
 }
@@ -53,7 +56,7 @@ export type Parsed<Settings = unknown> =
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
 /**
- * Checks a scenario that comes from outside.
+ * Checks a scenario that comes from outside. One of an earlier release is converted first.
  *
  * @returns the scenario, or everything that is wrong with it: first the shape, and once that is right, the rules.
  */
@@ -70,9 +73,10 @@ export function parseScenario<Settings = unknown>(json: unknown, systems: System
       advice: suggest(name, Object.keys(systems)),
     });
   }
-  problems.push(...checkShape(scenarioShape(rules), json));
+  const current = migrateScenario(json, rules);
+  problems.push(...checkShape(scenarioShape(rules), current));
   if (problems.length > 0 || rules === undefined) return { ok: false, problems };
-  const scenario = withCurrentFaults(json as Scenario<Settings>);
+  const scenario = current as Scenario<Settings>;
   const broken = checkRules(scenario, rules);
   return broken.length === 0 ? { ok: true, scenario } : { ok: false, problems: broken };
 }
@@ -285,10 +289,6 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
         type: 'truth',
         about: 'A program that throws is started again, and the run goes on.',
       },
-      namesStalls: {
-        type: 'truth',
-        about: 'A broken `eventually` is reported by its own name, and not as `liveness`.',
-      },
       expect: {
         type: 'choice',
         about: 'Whether all requests must be answered after the faults, or the system may stop answering.',
@@ -309,7 +309,6 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
       'epochMs',
       'linger',
       'restartsAfterThrow',
-      'namesStalls',
     ],
   );
 }

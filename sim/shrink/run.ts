@@ -5,7 +5,7 @@
 
 import { withNodeDown, withoutLasting } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
-import { withCurrentFaults } from '../scenario/stored-faults.js';
+import { migrateScenario } from '../scenario/migrations/migrate.js';
 import { watchRun, type WatchedRun } from '../story/watch.js';
 import { isAboutCosts } from '../system/cost-limits.js';
 import { formOf } from '../system/form-of.js';
@@ -43,19 +43,15 @@ export function shrinkRun<Settings, S, M, Q, A, D>(
   options: ShrinkOptions<Settings> = {},
 ): Shrunk<Settings> | undefined {
   const any = system as unknown as AnySystem;
-  if (ownShrinker(any, scenario) !== undefined) {
+  const current = migrateScenario(scenario, system.rules);
+  if (ownShrinker(any, current) !== undefined) {
     const watch = (each: Scenario): WatchedRun => watchRun(any, each);
-    const shrunk = shrinkWatched(
-      any,
-      watch(withCurrentFaults(scenario)),
-      options as ShrinkOptions<unknown>,
-      watch,
-    );
+    const shrunk = shrinkWatched(any, watch(current), options as ShrinkOptions<unknown>, watch);
     if (shrunk === undefined) return undefined;
     const { run: _, ...result } = shrunk;
     return result as Shrunk<Settings>;
   }
-  const pinned = pinFaults(system, withCurrentFaults(scenario));
+  const pinned = pinFaults(system, current);
   const failure = failureOf(system, pinned);
   return failure && shrinkFailing(system, pinned, failure, options);
 }

@@ -4,7 +4,6 @@
  */
 
 import type { Scenario } from '../scenario/scenario.js';
-import { readFault } from '../scenario/stored-faults.js';
 import { OF_NODES, ofHosts } from '../scenario/wording.js';
 import { describeConditions, describeDecision } from '../story/conditions.js';
 import { formatFault } from '../story/fault-words.js';
@@ -33,7 +32,7 @@ export function describeShrunk<S>(
       .slice(0, SHOWN)
       .map(
         (fault) =>
-          `  ${at(fault.atMs)} ${fault.atStep === undefined ? '' : 'or later: '}${formatFault(readFault(fault), say)}`,
+          `  ${at(fault.atMs)} ${fault.atStep === undefined ? '' : 'or later: '}${formatFault(fault, say)}`,
       ),
     ...(faults.length > SHOWN ? [`  … and ${faults.length - SHOWN} more faults`] : []),
     ...(faults.length === 0 && scenario.schedule === undefined && calm.heal !== 'quorum'

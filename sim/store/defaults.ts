@@ -1,6 +1,7 @@
 /** The simulator's tools with the store as their default system, as the public entry point exports them. */
 
 import type { NodeState } from '../../core/node/state.js';
+import { migrateTrace } from '../scenario/migrations/migrate.js';
 import type { Scenario } from '../scenario/scenario.js';
 import {
   parseScenario as parseAnyScenario,
@@ -56,7 +57,8 @@ export interface Timeline extends AnyTimeline {
 
 /** Reads a trace from its text. @throws Error that says which line is wrong, and how. */
 export function parseTrace(text: string): Trace {
-  return parseAnyTrace(text) as Trace;
+  const trace = parseAnyTrace(text);
+  return migrateTrace(trace, STORE[trace.header.scenario.system]) as Trace;
 }
 
 export function buildTimeline(trace: Trace<Scenario>, subject: TraceSubject = nodeSubject): Timeline {

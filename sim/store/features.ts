@@ -8,8 +8,12 @@ import { DEFAULT_TUNING, type FullTuning, type TunableName } from '../../core/se
 import { sizesOf } from '../faults/storm.js';
 import { takeTurns } from '../faults/turns.js';
 import { withTrueDrift } from './leases.js';
-import { FEATURES_OFF } from './node-options.js';
-import type { KeyValueScenario, KeyValueSettings, NodeSettings } from './settings.js';
+import {
+  WITHOUT_FEATURES,
+  type KeyValueScenario,
+  type KeyValueSettings,
+  type NodeSettings,
+} from './settings.js';
 
 /** Whether a seed turns no feature off. A profile or a tiny limit may still do so. */
 export const hasAllFeatures: (seed: number) => boolean = takeTurns('features', [true, true, true, false]);
@@ -56,7 +60,7 @@ export function withFeatures(storm: KeyValueScenario): KeyValueScenario {
   const { seed, calm } = storm;
   const { savesTurns: _, usesBackgroundLane: __, node, ...others } = storm.settings;
   const values = { ...VALUES, ...periodsOf(node) };
-  const off: Partial<FullTuning> = FEATURES_OFF;
+  const off: Partial<FullTuning> = WITHOUT_FEATURES;
   const valueOf = (name: TunableName): number =>
     hasFeature(seed, name) ? sizesOf(seed)(name, values[name] ?? [DEFAULT_TUNING[name]]) : (off[name] ?? 0);
   const names = Object.keys({ ...off, ...values }) as readonly TunableName[];

@@ -1,7 +1,6 @@
 /** The options of the store's nodes in a scenario, and the limits that the rules derive from them. */
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
-import { MAX_HISTORY } from '../../core/partition/key-entry.js';
 import { DEFAULT_NODE_OPTIONS, type FullNodeOptions, type NodeOptions } from '../../core/settings/options.js';
 import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Reclaims } from './check/histories.js';
@@ -10,33 +9,12 @@ import { clockSlackOf, keepsToDrift } from './leases.js';
 import { ALARM } from './months/churn.js';
 import type { KeyValueScenario, KeyValueSettings } from './settings.js';
 
-/**
- * A scenario that was saved before a feature existed lacks its setting, and these values give it the behaviour of that time. A seed
- * names each of them in its scenario (`features.ts`).
- */
-export const FEATURES_OFF = {
-  hotRevisions: MAX_HISTORY,
-  shortCommits: 0,
-  oneRoundCommits: 0,
-  scriptLockWaitMs: 0,
-  detectLostLocks: 0,
-  maxJoinedWrites: 1,
-  versionsPerBlock: 0,
-  readFallbackMs: 0,
-  appendFallbackMs: 0,
-  minAppendFallbackMs: 0,
-  healthyAfterMs: 0,
-} as const;
-
 /** The options of one node in a run. */
 export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeId): FullNodeOptions {
   // A spare node knows no peers. It learns of them when it is added to the cluster.
   const voters = node > nodes ? [] : foundersOf(nodes);
   return {
     ...DEFAULT_NODE_OPTIONS,
-    // The default up to 0.4.0, which is in the states of its traces. No simulated node comes near it.
-    maxKeyBytesInMemory: 512 << 20,
-    ...FEATURES_OFF,
     node,
     voters,
     partitions: settings.partitions,
@@ -72,8 +50,7 @@ export function ruleSettingsOf(scenario: KeyValueScenario): RuleSettings {
     partitions: settings.partitions,
     retryWindow: settings.node.retryWindow,
     snapshots: settings.node,
-    // This may be undefined: a scenario that was saved before the setting existed lacks it.
-    maxValueReads: (settings.node as Partial<NodeOptions>).maxValueReads,
+    maxValueReads: settings.node.maxValueReads,
     maxHolds: limitOnHolds(nodeOptionsOf(scenario, nodeId(1))),
     maxClockDriftPercent: settings.node.maxClockDriftPercent,
     clocks: settings.node.meta

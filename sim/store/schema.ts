@@ -17,6 +17,7 @@ import type { SystemRules } from '../scenario/schema.js';
 import { suggest, type Problem, type Shape } from '../scenario/shape.js';
 import { LIMIT_NAMES } from './limits/tiny-values.js';
 import { MESSAGE_TYPES } from './message-types.js';
+import { migrateStoreScenario } from './migrations/scenario.js';
 import { nodeOptionsOf } from './node-options.js';
 import { RANGES_SHAPE } from './ranges/settings.js';
 import {
@@ -33,29 +34,6 @@ import { checkHosted } from './side-clients/scenarios.js';
 
 /** The reference model lacks the rules of earlier cluster versions. */
 const OLDEST_MODELLED_VERSION = 6;
-
-/** The traces that the first release shipped lack these settings. They run with the defaults. */
-const ABSENT_FROM_OLD_TRACES: readonly TunableName[] = [
-  'persistentRevisionRetentionCount',
-  'persistentRevisionRetentionAgeMs',
-  'persistentRevisionCleanupMs',
-  'maxBlockedOperations',
-  'intentGraceMs',
-  'maxUnsettledTransactions',
-  'maxConcurrentSessions',
-  'maxConcurrentScripts',
-  'reservedSlots',
-  'priorityAgingMs',
-  'maxQueuedAdmissions',
-  'separateValuesFrom',
-  'maxValueBytesInMemory',
-  'maxValueReads',
-  'snapshotEveryValueBytes',
-  'maxOpenReads',
-  'expirySweepMs',
-  'sequenceBlockSize',
-  'maxWaitingReservations',
-];
 
 const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(name)])) as Record<
   TunableName,
@@ -94,14 +72,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'record',
     about: 'The settings of every node.',
     fields: node,
-    optional: [
-      'checksIdentity',
-      'namesItsRun',
-      'checksReplicas',
-      'ephemeralBytes',
-      ...OPTIONAL_TUNABLES,
-      ...ABSENT_FROM_OLD_TRACES,
-    ],
+    optional: ['checksIdentity', 'namesItsRun', 'checksReplicas', 'ephemeralBytes', ...OPTIONAL_TUNABLES],
   },
   keys: count('How many keys the clients share.', 1, 100_000),
   readPercent: count('The percentage of operations that are reads.', 0, 100),
@@ -253,6 +224,7 @@ export const keyValueRules: SystemRules = {
   groups: (settings) => (settings as KeyValueSettings).partitions,
   versions: 2,
   hasLasting: true,
+  migrate: migrateStoreScenario,
   orders: (settings) => ((settings as KeyValueSettings).node.meta ? 'members' : 'leaders'),
   check: (scenario) => [
     ...checkThreads((scenario.settings as KeyValueSettings).threads),

@@ -1,7 +1,9 @@
 /** The settings of the store's nodes and their clients in a run. */
 
+import { MAX_HISTORY } from '../../core/partition/key-entry.js';
 import type { InternalLimits } from '../../core/settings/internal-limits.js';
 import type { NodeOptions } from '../../core/settings/options.js';
+import type { FullTuning } from '../../core/settings/tuning.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { LimitName } from './limits/tiny-values.js';
 import type { RangeSettings } from './ranges/settings.js';
@@ -125,18 +127,34 @@ export const SIDE_CLIENT_NAMES = [
 ] as const;
 export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 
-export type NodeSettings = Omit<
-  NodeOptions,
-  | 'node'
-  | 'voters'
-  | 'addresses'
-  | 'zone'
-  | 'storages'
-  | 'bootstrapWithout'
-  | 'partitions'
-  | 'entities'
-  | 'clusterVersion'
->;
+/** The values that turn the optional features of a node off. Every scenario names these settings. */
+export const WITHOUT_FEATURES = {
+  hotRevisions: MAX_HISTORY,
+  shortCommits: 0,
+  oneRoundCommits: 0,
+  scriptLockWaitMs: 0,
+  detectLostLocks: 0,
+  maxJoinedWrites: 1,
+  versionsPerBlock: 0,
+  readFallbackMs: 0,
+  appendFallbackMs: 0,
+  minAppendFallbackMs: 0,
+  healthyAfterMs: 0,
+};
+
+export type NodeSettings = Pick<FullTuning, keyof typeof WITHOUT_FEATURES> &
+  Omit<
+    NodeOptions,
+    | 'node'
+    | 'voters'
+    | 'addresses'
+    | 'zone'
+    | 'storages'
+    | 'bootstrapWithout'
+    | 'partitions'
+    | 'entities'
+    | 'clusterVersion'
+  >;
 
 /** A scenario of the store. */
 export type KeyValueScenario = Scenario<KeyValueSettings>;

@@ -6,6 +6,7 @@ import { STORE_SYSTEM } from '../system/forms.js';
 import { withTrueDrift } from './leases.js';
 import {
   SERVICE_KINDS,
+  WITHOUT_FEATURES,
   type KeyValueScenario,
   type KeyValueSettings,
   type NodeSettings,
@@ -131,6 +132,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
       ...(pick('saves turns', [false, true, true, true]) && { savesTurns: true }),
       ...(pick('background lane', [false, true, true, true]) && { usesBackgroundLane: true }),
       node: {
+        ...WITHOUT_FEATURES,
         heartbeatIntervalMs,
         electionTimeoutMs,
         leaseMs: pick('lease', [electionTimeoutMs, electionTimeoutMs, electionTimeoutMs >>> 1, 0]),

@@ -25,6 +25,7 @@ import { changesOf, nodeOptionsOf } from './node-options.js';
 import { STORE_ON_PAGE } from './playground.js';
 import { FOCUSED_PROFILES, scenarioOf } from './profiles/profiles.js';
 import { beginRun } from './run-hooks.js';
+import { keyValueRules } from './schema.js';
 import type { KeyValueScenario, KeyValueSettings } from './settings.js';
 import { hostedIn, withEntities } from './side-clients/entities.js';
 import { smallerKeyValue } from './smaller.js';
@@ -83,6 +84,7 @@ export function keyValueSystem(
     };
   return {
     name: STORE_SYSTEM,
+    rules: keyValueRules,
     storm: (seed) => scenarioOf('storm', seed),
     flavours: FOCUSED_PROFILES.map((name) => (seed) => scenarioOf(name, seed)),
     sometimes: MUST_REACH,

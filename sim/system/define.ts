@@ -176,7 +176,6 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     assumes,
     atMost,
     judgesMajority: assumes.majorityAnswers === true || hasEventually,
-    hasEventually,
     underLoadPaces:
       underLoad.length === 0 ? undefined : Math.max(...underLoad.map((each) => each.staysForPaces ?? 0)),
     easyGoals: properties.filter(({ needsNoFault }) => needsNoFault === true).map((goal) => goal.name),

@@ -1,6 +1,7 @@
 /** How the scenarios of a system are checked. */
 
 import { groupsOf } from '../faults/node-groups.js';
+import { withoutLowDisk } from '../scenario/migrations/faults.js';
 import type { SystemRules, Systems } from '../scenario/schema.js';
 import type { StormPlan } from './storms.js';
 import type { System } from './system.js';
@@ -26,11 +27,10 @@ export function rulesFor<Settings>(
     hasSchedules: true,
     hasLasting: true,
     hasArrivals: workload !== undefined,
-    // `LowDisk` cannot affect a user's machine. Older scenarios, which lack the field `draws`, may contain it. They are still
-    // accepted, and the run counts the fault as refused.
-    check: ({ draws, faults }) =>
+    migrate: withoutLowDisk,
+    check: ({ faults }) =>
       faults.flatMap(({ type }, i) =>
-        type === 'LowDisk' && draws !== undefined
+        type === 'LowDisk'
           ? {
               path: `faults[${i}].type`,
               seen: '"LowDisk"',

@@ -14,7 +14,7 @@ import type { ManualRequest } from '../scenario/intervention.js';
 import { createOperator } from '../faults/operator.js';
 import type { Decision, Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
 import { withoutLasting } from '../scenario/lasting.js';
-import { withCurrentFaults } from '../scenario/stored-faults.js';
+import { migrateScenario } from '../scenario/migrations/migrate.js';
 import { createStepFaults } from '../faults/step-faults.js';
 import { createStepKinds } from '../faults/step-kinds.js';
 import { scheduleFaults, scheduleLosses, inject } from '../faults/inject.js';
@@ -36,7 +36,7 @@ import type { FailureMessage } from './narration.js';
 import { addOutcomes } from './outcome.js';
 import { withListeners, type RunListener, type RunSetup, type ToolContext } from './run-listener.js';
 import type { Report } from './run-report.js';
-import { asNamedBy, LIVENESS, stalledBy } from './stall.js';
+import { LIVENESS, stalledBy } from './stall.js';
 import { createStepCoverage } from './step-coverage.js';
 import type { AnySystem, System, RunHooks, Verdict } from './system.js';
 import { unknownMessages } from './unknown-messages.js';
@@ -73,7 +73,7 @@ export function runSystem<Settings, State, Message, Request, Answer, Stored>(
   scenario: Scenario<Settings>,
   options: RunOptions<State, Message, Request, Answer, Stored> = {},
 ): Report {
-  return runListened(system, scenario, setupOf(options));
+  return runListened(system, migrateScenario(scenario, system.rules), setupOf(options));
 }
 
 /** Converts the public `RunOptions` to the internal `RunSetup`. */
@@ -297,13 +297,12 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   if (scenario.schedule === undefined)
     for (const { id } of world.nodes) callAt(world, 0, () => startNode(world, id));
   const leads = (state: State, group: number): boolean => system.leads(state, group);
-  const current = withCurrentFaults(scenario);
-  scheduleFaults(world, current.faults, leads, operator);
+  scheduleFaults(world, scenario.faults, leads, operator);
   const { messageType } = system;
   const typeOf = messageType ?? world.network.parcels.kindOf;
   const stepFaults = createStepFaults(
     world,
-    current,
+    scenario,
     typeOf,
     (fault) => inject(world, fault, leads, operator),
     (fault) => listeners.forEach((listener) => listener.faultDrawn?.(fault)),
@@ -413,8 +412,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       ...(hooks.costs && !skipsCounts && { costs: hooks.costs() }),
       ...(ofPhase === undefined ? hooks.outcome?.() : addOutcomes(hooks.outcome?.() ?? {}, ofPhase)),
     };
-    const judged = concluded(whole, system.accept);
-    return { ...judged, failure: judged.failure && asNamedBy(scenario, judged.failure) };
+    return concluded(whole, system.accept);
   };
   return {
     world,

@@ -1,6 +1,5 @@
 /** The failures of a run that does not come to its end. */
 
-import type { Scenario } from '../scenario/scenario.js';
 import type { Failure } from '../world/state.js';
 
 /** The name of a stall that no `eventually` explains, such as that of clients which get no answer. */
@@ -13,11 +12,4 @@ export function stalledBy(name: string, detail: string, atUs: number): Failure {
 
 export function isStall({ property, isStall }: Pick<Failure, 'property' | 'isStall'>): boolean {
   return isStall === true || property === LIVENESS;
-}
-
-/** The failure as its scenario names it. A scenario of an earlier release keeps the result that it had there. */
-export function asNamedBy({ namesStalls }: Scenario, failure: Failure): Failure {
-  if (failure.isStall !== true || namesStalls === true) return failure;
-  const { detail, atUs, lasting } = failure;
-  return { property: LIVENESS, detail, atUs, ...(lasting && { lasting }) };
 }

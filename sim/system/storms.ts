@@ -36,7 +36,6 @@ export interface StormPlan<Settings> {
    * scenario.
    */
   readonly judgesMajority: boolean;
-  readonly hasEventually: boolean;
   /** The longest `staysForPaces` of the checks that must hold under load. Undefined if there are none. */
   readonly underLoadPaces: number | undefined;
   /** The names of the goals that need no fault. */
@@ -275,7 +274,6 @@ function stormOf<Settings>(
     system: plan.name,
     seed,
     draws: 'by time',
-    ...(plan.hasEventually && { namesStalls: true }),
     nodes,
     settings,
     ...conditions,

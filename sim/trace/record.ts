@@ -27,7 +27,7 @@ import type { Failure } from '../world/state.js';
  * - 10: the scenario may have a `MessageFault`. The lines are as in format 9.
  * - 11: in a file, any text may have marks in place of private values. The reader fills them in before a replay.
  *
- * `stored-faults.ts` and `stored-requests.ts` read the earlier forms of faults and requests.
+ * `scenario/migrations` and `stored-requests.ts` read the earlier forms of faults and requests.
  */
 export const TRACE_FORMAT = 11;
 /** The hashes of this format depend on the order of a record's fields, so a replay ignores them and compares the effects. */

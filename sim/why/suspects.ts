@@ -5,7 +5,6 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import { isFault, type ScheduledStep } from '../scenario/schedule.js';
-import { readFault } from '../scenario/stored-faults.js';
 import { wordingOf } from '../system/form-of.js';
 import { subjectOf } from '../system/plain-subject.js';
 import { runSystem } from '../system/run.js';
@@ -74,7 +73,7 @@ export function findSuspects<Settings, S, M, Q, A, D>(
   const ofFaults = injected.slice(-MAX_TRIED).map(({ atUs, place }) => ({
     text: faults
       .slice(place, place + 1)
-      .map((fault) => formatFault(readFault(fault), say))
+      .map((fault) => formatFault(fault, say))
       .join(),
     atUs,
     without: brokenIn({ ...scenario, faults: faults.toSpliced(place, 1) }),

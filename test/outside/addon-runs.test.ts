@@ -10,11 +10,18 @@ import { runWith, valuesOf } from '../runtime-node/simulator/programs/support.js
 import { addonProgram, outcomeOf, saidBy, writeAddon, type AddonProject } from './addons.js';
 
 const kill = (atMs: number): Fault => ({
-  type: 'Crash',
+  type: 'Signal',
   target: { node: 1 },
   atMs,
   untilMs: atMs + 10,
   signal: 'SIGKILL',
+});
+const killAtChange = (nth: number, untilMs: number): Fault => ({
+  type: 'KillAtFileChange',
+  target: { node: 1 },
+  atMs: 50,
+  untilMs,
+  nth,
 });
 
 /** `run(callback)` gives the callback the number of the work. */
@@ -157,7 +164,7 @@ describe('a child that ends inside a call of its addon', () => {
   });
 
   it('by a kill of its host leaves the simulator alive', async () => {
-    const fault = { ...kill(50), untilMs: 500, atFileChange: 1 };
+    const fault = killAtChange(1, 500);
 
     expect(await saidBy({ code, main: inChild('run(1)') }, fault)).toEqual(['0']);
   });
@@ -189,7 +196,7 @@ describe('each process', () => {
         code: `long run() { int file = open("a", O_CREAT | O_WRONLY, 0600); write(file, "1", 1); write(file, "2", 1); abort(); }`,
         main: `const fs = require('fs'); if (fs.existsSync('a')) say(fs.readFileSync('a')); else setTimeout(run, 100);`,
       },
-      { ...kill(50), untilMs: 250, atFileChange: 2 } as Fault,
+      killAtChange(2, 250),
     );
 
     expect(said).toEqual(['1']);

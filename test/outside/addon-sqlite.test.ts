@@ -55,12 +55,11 @@ const powerCut = (seed: number): Fault => ({
   untilMs: 4_000,
 });
 const killAtChange = (seed: number): Fault => ({
-  type: 'Crash',
+  type: 'KillAtFileChange',
   target,
   atMs: 1_000,
   untilMs: 2_000,
-  signal: 'SIGKILL',
-  atFileChange: 2 * seed,
+  nth: 2 * seed,
 });
 
 describe('SQLite', () => {

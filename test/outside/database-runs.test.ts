@@ -30,12 +30,12 @@ const crash = (more: object = {}): Fault => ({
   target: DB,
   ...more,
 });
-const ofSession = (only: SessionFaultKind): Fault => ({
-  type: 'Isolate',
+const ofSession = (kind: SessionFaultKind): Fault => ({
+  type: 'SessionFault',
   atMs: 1_000,
   untilMs: 5_000,
   target: DB,
-  only,
+  kind,
   lateMs: 2_000,
 });
 
@@ -93,10 +93,10 @@ describe.each(Object.entries(POSTGRES))('Postgres %s', (_, server) => {
   );
 
   it.each([
-    ['a restart', crash({ signal: 'SIGTERM' }), '1,2,3'],
-    ['a kill', crash({ signal: 'SIGKILL' }), '1,2'],
+    ['a restart', crash({ type: 'Signal', signal: 'SIGTERM' }), '1,2,3'],
+    ['a kill', crash({ type: 'Signal', signal: 'SIGKILL' }), '1,2'],
     ['a power cut', crash(), '1,2'],
-    ['a failover', crash({ signal: 'SIGKILL', lostMs: 700 }), '1'],
+    ['a failover', crash({ type: 'Failover', lostMs: 700 }), '1'],
   ])('keeps through %s what it should', async (_name, fault, kept) => {
     const { values } = await run(
       `for (const [n, atMs] of [[1, 500], [2, 1_500], [3, 1_800]]) {
@@ -438,13 +438,18 @@ const SYNCING = { appendonly: true, appendfsync: 'always', save: '' };
 
 describe.each(Object.entries(VALKEYS))('%s', (_, server) => {
   it.each([
-    ['a kill, by default', {}, crash({ signal: 'SIGKILL' }), ':1'],
-    ['a restart, by default', {}, crash({ signal: 'SIGTERM' }), ':3'],
+    ['a kill, by default', {}, crash({ type: 'Signal', signal: 'SIGKILL' }), ':1'],
+    ['a restart, by default', {}, crash({ type: 'Signal', signal: 'SIGTERM' }), ':3'],
     ['a power cut, if it syncs', SYNCING, crash(), ':3'],
-    ['a kill, if it never syncs', { ...SYNCING, appendfsync: 'no' }, crash({ signal: 'SIGKILL' }), ':3'],
+    [
+      'a kill, if it never syncs',
+      { ...SYNCING, appendfsync: 'no' },
+      crash({ type: 'Signal', signal: 'SIGKILL' }),
+      ':3',
+    ],
     ['a power cut, if it never syncs', { ...SYNCING, appendfsync: 'no' }, crash(), ':1'],
-    ['a restart without a file', { save: '' }, crash({ signal: 'SIGTERM' }), ':1'],
-    ['a failover', SYNCING, crash({ signal: 'SIGKILL', lostMs: 700 }), ':2'],
+    ['a restart without a file', { save: '' }, crash({ type: 'Signal', signal: 'SIGTERM' }), ':1'],
+    ['a failover', SYNCING, crash({ type: 'Failover', lostMs: 700 }), ':2'],
   ])('keeps through %s what it should', async (_name, settings, fault, next) => {
     const text = `${WITH_VALKEY} for (const atMs of [500, 1_500, 5_000]) await until(atMs), say(await ask('incr a'));`;
 

@@ -133,7 +133,13 @@ describe('TLS', () => {
       const client = await connect({ ssl: true });
       await until(1500);
       say(await ask('insert into t values (1)', client), await ask('select * from t'));`;
-    const fault = { type: 'Isolate', atMs: 1_000, untilMs: 5_000, target: DB, only: 'lost answer' } as const;
+    const fault = {
+      type: 'SessionFault',
+      atMs: 1_000,
+      untilMs: 5_000,
+      target: DB,
+      kind: 'lost answer',
+    } as const;
 
     expect((await runBeside(folder, await make(), text, [fault])).values).toEqual([
       'true',

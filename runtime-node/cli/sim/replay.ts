@@ -4,6 +4,7 @@
  */
 
 import { Command, Option } from 'commander';
+import { migrateTrace } from '../../../sim/scenario/migrations/migrate.js';
 import { openRecordingOfMachines } from '../../../sim/recording/of-machines.js';
 import type { OpenedRecording } from '../../../sim/recording/open.js';
 import { DEFAULT_MAX_EVENTS } from '../../../sim/recording/window.js';
@@ -214,8 +215,8 @@ async function openTrace(file: string, named: string | undefined, command: Comma
   const whole = await loadSystem(systemFile).catch((error: unknown) => refuseCaught(command, error));
   // Only the loaded system knows the values for the marks.
   const filled = orRefuse(file, command, () => filledInRun(text));
-  const trace = filled === text ? marked : parseTrace(filled);
-  const { header } = trace;
+  const stored = filled === text ? marked : parseTrace(filled);
+  const { header } = stored;
   try {
     const { abstraction } = formOf(whole).exploring;
     const system = abstraction?.name === header.scenario.system ? abstraction : whole;
@@ -228,7 +229,8 @@ async function openTrace(file: string, named: string | undefined, command: Comma
       systemFile !== undefined && hasChanged(systemFile, header)
         ? `${systemFile}${header.source?.importsSha256 === undefined ? '' : ', or a file that it imports,'} has changed since the trace was recorded`
         : undefined;
-    const subject = subjectOf(system, header.scenario);
+    const trace = migrateTrace(stored, system.rules);
+    const subject = subjectOf(system, trace.header.scenario);
     if (header.version === packageVersion()) return { trace, file, subject, systemFile, changed };
     const ours = `Wavetank has changed since the trace was recorded (this is version ${packageVersion()})`;
     return {

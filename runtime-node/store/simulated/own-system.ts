@@ -1,7 +1,6 @@
 /** The store as the system of a command. */
 
 import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
-import { keyValueRules } from '../../../sim/store/schema.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { keyValueSystem } from '../../../sim/store/system.js';
 import { withThreads } from '../../../sim/store/threads/scenarios.js';
@@ -25,7 +24,7 @@ export function storeSystem(profile: string, threads: number | undefined): AnySy
   const ours = keyValueSystem();
   const storm = threaded((seed) => scenarioOf(profile, seed));
   const flavours = (formOf(ours).sweeping.flavours ?? []).map(threaded);
-  const system = { ...ours, subject: keyValueSubject, rules: keyValueRules, storm, flavours };
+  const system = { ...ours, subject: keyValueSubject, storm, flavours };
   // A guided search chooses among the profiles itself only if none was requested.
   return (profile === ALL_PROFILES ? system : { ...system, flavours: [] }) as unknown as AnySystem;
 }

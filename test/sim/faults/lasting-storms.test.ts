@@ -31,8 +31,7 @@ it('a seed keeps its storm, and `storm` has no lasting condition', () => {
   const system = systemOf(ECHO, PINGS);
 
   for (const seed of seeds(48)) {
-    const { namesStalls: _, ...scenario } = withoutLasting(scenarioOfSeed(system, seed));
-    expect(scenario).toEqual(system.storm(seed));
+    expect(withoutLasting(scenarioOfSeed(system, seed))).toEqual(system.storm(seed));
   }
 });
 

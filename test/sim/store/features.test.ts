@@ -3,7 +3,10 @@ import { nodeId } from '../../../core/machine/units.js';
 import { withDefaultTuning } from '../../../core/settings/options.js';
 import { nodeOptionsOf as serverOptionsOf } from '../../../runtime-node/store/server-options.js';
 import { scenarioOf, type KeyValueScenario } from '../../../sim/index.js';
-import { FEATURES_OFF, nodeOptionsOf } from '../../../sim/store/node-options.js';
+import { migrateScenario } from '../../../sim/scenario/migrations/migrate.js';
+import { nodeOptionsOf } from '../../../sim/store/node-options.js';
+import { keyValueRules } from '../../../sim/store/schema.js';
+import { WITHOUT_FEATURES } from '../../../sim/store/settings.js';
 
 type Options = Readonly<Record<string, unknown>>;
 
@@ -31,7 +34,8 @@ const NO_FEATURES = [
 ];
 
 const isOn = (options: Options, name: string): boolean =>
-  options[name] === true || (Number(options[name]) > 0 && options[name] !== (FEATURES_OFF as Options)[name]);
+  options[name] === true ||
+  (Number(options[name]) > 0 && options[name] !== (WITHOUT_FEATURES as Options)[name]);
 
 const FEATURES = Object.keys(SERVED).filter(
   (name) => typeof SERVED[name] !== 'object' && isOn(SERVED, name) && !NO_FEATURES.includes(name),
@@ -52,18 +56,20 @@ describe('the features of a server', () => {
     expect(others.length, others.join('\n')).toBeLessThanOrEqual(count / 2);
   });
 
-  it('are each off in some seeds, if saved scenarios or hosts can lack them', () => {
-    const optional = [...Object.keys(FEATURES_OFF), 'checksIdentity', 'savesTurns', 'usesBackgroundLane'];
+  it('are each off in some seeds, if settings or hosts can turn them off', () => {
+    const optional = [...Object.keys(WITHOUT_FEATURES), 'checksIdentity', 'savesTurns', 'usesBackgroundLane'];
 
     expect(LACKED.slice(0, 100).flat()).toEqual(expect.arrayContaining([...optional, 'clusterVersion']));
   });
 
   it('are off in a scenario that was saved before they existed', () => {
     const drawn = scenarioOf('storm', 1);
-    const node = Object.entries(drawn.settings.node).filter(([name]) => !(name in FEATURES_OFF));
+    const node = Object.entries(drawn.settings.node).filter(([name]) => !(name in WITHOUT_FEATURES));
     const saved = { ...drawn, settings: { ...drawn.settings, node: Object.fromEntries(node) as never } };
 
     expect(lackedBy(drawn)).toEqual([]);
-    expect(new Set(lackedBy(saved))).toEqual(new Set(Object.keys(FEATURES_OFF)));
+    expect(new Set(lackedBy(migrateScenario(saved, keyValueRules)))).toEqual(
+      new Set(Object.keys(WITHOUT_FEATURES)),
+    );
   });
 });

@@ -64,7 +64,6 @@ export function under(
   const times = { afterMs: 100, adaptMs: 400, measureMs: 1_000, thinkMs: 30, slackMs: 25 };
   return {
     ...plain,
-    namesStalls: true,
     disk: { ...plain.disk, minSyncUs: 1_000, maxSyncUs: 1_000 },
     minimumMs: 200,
     calm: {

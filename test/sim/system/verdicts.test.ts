@@ -53,13 +53,6 @@ function systemOf(
 }
 
 describe('a run in which no event is left', () => {
-  it('is named `liveness` in a scenario of an earlier release', () => {
-    const system = systemOf(still, false, true);
-    const { namesStalls: _, ...released } = system.storm(1);
-
-    expect(runSystem(system, released).failure?.property).toBe('liveness');
-  });
-
   it.each([1, 2, 3, 4, 5])('is invalid when what must hold in the end does not: seed %i', (seed) => {
     const system = systemOf(still, false, true);
 

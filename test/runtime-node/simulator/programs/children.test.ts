@@ -157,12 +157,11 @@ describe('a child', () => {
         else setTimeout(() => cp.${call}('node', ['-e', 'try { fs.mkdirSync("a"); } catch {} fs.mkdirSync("b")']), 100);`,
     });
     const kill: Fault = {
-      type: 'Crash',
+      type: 'KillAtFileChange',
       atMs: 0,
       untilMs: 1_000,
       target: { node: 1 },
-      signal: 'SIGKILL',
-      atFileChange: 1,
+      nth: 1,
     };
 
     expect(await valuesOf({ a }, [kill])).toEqual(['false']);

@@ -20,8 +20,8 @@ long.it(
     const crash = { type: 'Crash', atMs: 5_000, untilMs: 5_500 } as const;
     const faults: Fault[] = [
       { ...crash, target: { node: 1 } },
-      { ...crash, target: { node: 2 }, signal: 'SIGKILL' },
-      { ...crash, target: { node: 3 }, signal: 'SIGTERM' },
+      { ...crash, target: { node: 2 }, type: 'Signal', signal: 'SIGKILL' },
+      { ...crash, target: { node: 3 }, type: 'Signal', signal: 'SIGTERM' },
     ];
 
     const { failure, values, reached } = await runWith({ ...(await cluster(3)), user }, faults);

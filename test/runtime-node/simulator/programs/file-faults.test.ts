@@ -20,11 +20,11 @@ describe('a kill at a change of a file', () => {
     [2, ['1']],
     [3, ['12']],
     [4, []],
-  ])('kills inside the call with change %i, and nothing later has an effect', async (atFileChange, left) => {
+  ])('kills inside the call with change %i, and nothing later has an effect', async (nth, left) => {
     const text = `if (fs.existsSync('a')) tell(() => fs.readFileSync('a', 'utf8'));
       else { await sleep(100); try { fs.writeFileSync('a', '1'); } finally { fs.appendFileSync('a', '2'); } await sleep(500); fs.unlinkSync('a'); }`;
 
-    expect(await told(text, { type: 'Crash', ...window, signal: 'SIGKILL', atFileChange })).toEqual(left);
+    expect(await told(text, { type: 'KillAtFileChange', ...window, nth })).toEqual(left);
   });
 
   it('shrinks to one fault, in a story that names the file', async () => {

@@ -109,7 +109,7 @@ describe('the simulated fs', () => {
     const a = await folder.program(WRITER);
 
     expect(await valuesOf({ a }, [POWER_CUT])).toEqual([['first:synced', 'renamed:']]);
-    expect(await valuesOf({ a }, [{ ...POWER_CUT, signal: 'SIGKILL' }])).toEqual([
+    expect(await valuesOf({ a }, [{ ...POWER_CUT, type: 'Signal', signal: 'SIGKILL' }])).toEqual([
       ['first:synced and more', 'renamed:not synced', 'second:not synced'],
     ]);
   });

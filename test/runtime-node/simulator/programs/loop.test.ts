@@ -146,7 +146,7 @@ describe('a simulated process', () => {
 
       expect(
         await valuesOf({ a }, [
-          { type: 'Crash', atMs: 1000, untilMs: 2000, target, ...(signal && { signal }) },
+          { atMs: 1000, untilMs: 2000, target, ...(signal ? { type: 'Signal', signal } : { type: 'Crash' }) },
         ]),
       ).toEqual([1, 1, 'finally']);
     },
@@ -158,7 +158,7 @@ describe('a simulated process', () => {
       process.on('SIGTERM', async () => { await sleep(100); note({ value: 'clean' }); clearInterval(timer); });`);
 
     const { facts } = await runWith({ a }, [
-      { type: 'Crash', signal: 'SIGTERM', atMs: 1000, untilMs: 2000, target },
+      { type: 'Signal', signal: 'SIGTERM', atMs: 1000, untilMs: 2000, target },
     ]);
 
     expect(facts.map(({ value, atMs }) => [value, atMs])).toEqual([

@@ -1,12 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { check, defineProcesses } from '../../../../runtime-node/processes/index.js';
-import type { Fault, SocketFault } from '../../../../sim/scenario/fault.js';
+import type { Fault, FaultOf } from '../../../../sim/scenario/fault.js';
 import { standard } from '../../../support/tiers.js';
 import { useFolder, valuesOf } from './support.js';
 
 const folder = useFolder();
+type Untimed<Type extends Fault['type']> = Omit<FaultOf<Type>, 'atMs' | 'untilMs' | 'target'>;
+type SocketFault = Untimed<'BreakConnection'> | Untimed<'FailLookups'>;
 const onFirstHost = (fault: SocketFault, atMs = 0, untilMs = 15_000): Fault[] => [
-  { type: 'Isolate', atMs, untilMs, target: { node: 1 }, ...fault },
+  { atMs, untilMs, target: { node: 1 }, ...fault },
 ];
 
 describe('a break', () => {
@@ -25,27 +27,31 @@ describe('a break', () => {
   const WHOLE = 'abcdabcdabcd';
 
   it.each<[SocketFault, string[]]>([
-    [{ only: 'reset', atByte: 2 }, ['ab ECONNRESET', WHOLE]],
-    [{ only: 'close', atByte: 0 }, [' end', WHOLE]],
-    [{ only: 'close', atByte: -1, afterWrites: 1 }, ['abcdabcd end', WHOLE]],
-    [{ only: 'close', atByte: 1, sparedBytes: 5 }, ['abcda end', WHOLE]],
-    [{ only: 'reset', atByte: 3, afterWrites: 2, again: 1 }, ['abcdabcdabc ECONNRESET', 'abc ECONNRESET']],
+    [{ type: 'BreakConnection', how: 'reset', atByte: 2 }, ['ab ECONNRESET', WHOLE]],
+    [{ type: 'BreakConnection', how: 'close', atByte: 0 }, [' end', WHOLE]],
+    [{ type: 'BreakConnection', how: 'close', atByte: -1, skip: 1 }, ['abcdabcd end', WHOLE]],
+    [{ type: 'BreakConnection', how: 'close', atByte: 1, sparedBytes: 5 }, ['abcda end', WHOLE]],
+    [
+      { type: 'BreakConnection', how: 'reset', atByte: 3, skip: 2, again: 1 },
+      ['abcdabcdabc ECONNRESET', 'abc ECONNRESET'],
+    ],
   ])('takes effect as %j says', async (fault, values) => {
     expect(await valuesOf(await hosts(), onFirstHost(fault))).toEqual(values);
   });
 
   it('ends idle connections at once', async () => {
-    expect(await valuesOf(await hosts(), onFirstHost({ only: 'close' }, 500, 501))).toEqual([
-      'abcd end',
-      WHOLE,
-    ]);
+    expect(
+      await valuesOf(await hosts(), onFirstHost({ type: 'BreakConnection', how: 'close' }, 500, 501)),
+    ).toEqual(['abcd end', WHOLE]);
   });
 
   it('has no effect after its time', async () => {
-    expect(await valuesOf(await hosts(), onFirstHost({ only: 'close', atByte: 0 }, 500, 600))).toEqual([
-      WHOLE,
-      WHOLE,
-    ]);
+    expect(
+      await valuesOf(
+        await hosts(),
+        onFirstHost({ type: 'BreakConnection', how: 'close', atByte: 0 }, 500, 600),
+      ),
+    ).toEqual([WHOLE, WHOLE]);
   });
 
   standard.it('is found by the default sweep, shrinks to one fault, and is told', async () => {
@@ -77,9 +83,9 @@ describe('a break', () => {
 });
 
 it.each<[SocketFault, number, string[]]>([
-  [{ only: 'failed lookups' }, 3_500, ['EAI_AGAIN at 0', '10.0.0.1 at 0', 'ESERVFAIL at 0']],
-  [{ only: 'stalled lookups' }, 3_500, ['10.0.0.2 at 3', '10.0.0.1 at 3', '10.0.0.2 at 3']],
-  [{ only: 'stalled lookups' }, 15_000, ['EAI_AGAIN at 10', '10.0.0.1 at 10', 'ETIMEOUT at 12']],
+  [{ type: 'FailLookups', how: 'fail' }, 3_500, ['EAI_AGAIN at 0', '10.0.0.1 at 0', 'ESERVFAIL at 0']],
+  [{ type: 'FailLookups', how: 'stall' }, 3_500, ['10.0.0.2 at 3', '10.0.0.1 at 3', '10.0.0.2 at 3']],
+  [{ type: 'FailLookups', how: 'stall' }, 15_000, ['EAI_AGAIN at 10', '10.0.0.1 at 10', 'ETIMEOUT at 12']],
 ])('%j for %i ms affects the names of other hosts', async (fault, untilMs, values) => {
   const a = await folder.program(`import dns from 'node:dns/promises';
     for (const ask of [() => dns.lookup('b'), () => dns.lookup('a'), () => new dns.Resolver({ timeout: 1000, tries: 2 }).resolve4('b')])

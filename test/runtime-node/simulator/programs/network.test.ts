@@ -73,7 +73,7 @@ describe('TCP', () => {
       setTimeout(() => socket.write('x'), 5000);`);
     const crash = { type: 'Crash', atMs: 1000, untilMs: 2000, target } as const;
 
-    const killed = await runWith({ server, client }, [{ ...crash, signal: 'SIGKILL' }]);
+    const killed = await runWith({ server, client }, [{ ...crash, type: 'Signal', signal: 'SIGKILL' }]);
     const cut = await runWith({ server, client }, [crash]);
 
     expect([killed, cut].map(({ facts }) => facts.map(({ atMs }) => Math.floor(atMs / 1000)))).toEqual([
@@ -91,9 +91,7 @@ describe('TCP', () => {
       net.connect(7, 'server').write(Buffer.alloc(1 << 20), () => note({}));`);
 
     const fast = await runWith({ server, client });
-    const slow = await runWith({ server, client }, [
-      { type: 'Pause', only: 'reading', atMs: 50, untilMs: 4000, target },
-    ]);
+    const slow = await runWith({ server, client }, [{ type: 'SlowReader', atMs: 50, untilMs: 4000, target }]);
 
     expect([fast, slow].map(({ facts }) => facts.map(({ atMs }) => Math.floor(atMs / 1000)))).toEqual([
       [0],
@@ -166,7 +164,7 @@ describe('names and groups', () => {
       net.createServer().listen('/tmp/a.sock', () => note({ value: 'listens' })).on('error', ({ code }) => note({ value: code }));`);
 
     expect(
-      await valuesOf({ a }, [{ type: 'Crash', signal: 'SIGKILL', atMs: 100, untilMs: 200, target }]),
+      await valuesOf({ a }, [{ type: 'Signal', signal: 'SIGKILL', atMs: 100, untilMs: 200, target }]),
     ).toEqual(['listens', 'EADDRINUSE']);
   });
 });

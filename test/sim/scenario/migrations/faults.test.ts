@@ -3,7 +3,7 @@ import { defineSystem } from '../../../../sim/index.js';
 import { readHostRequest } from '../../../../sim/processes/stored-requests.js';
 import type { Fault } from '../../../../sim/scenario/fault.js';
 import { parseScenario } from '../../../../sim/scenario/schema.js';
-import { readFault } from '../../../../sim/scenario/stored-faults.js';
+import { migrateScenario } from '../../../../sim/scenario/migrations/migrate.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { systemsOf } from '../../../../sim/system/rules.js';
 import { runSystem } from '../../../../sim/system/run.js';
@@ -43,7 +43,9 @@ describe('a fault of release 0.3.0', () => {
   ])('is read as what it is: %j', (released, current) => {
     const timing = { ...window, atStep: { node: 1, kind: 'starts', nth: 2 } };
 
-    expect(readFault({ ...released, ...timing })).toEqual({ ...current, ...timing });
+    expect(migrateScenario({ faults: [{ ...released, ...timing }] }, undefined)).toEqual({
+      faults: [{ ...current, ...timing }],
+    });
   });
 
   it.each([
@@ -74,6 +76,24 @@ describe('a fault of programs at a machine', () => {
     machine: () => ({ start: () => step, step: () => step }),
   });
   const calm = chooseProfile(system, 'calm').storm(1);
+
+  it('is left out if it is the `LowDisk` of an early scenario, which lacks `draws`', () => {
+    const { draws: _, ...early } = calm;
+
+    const parsed = parseScenario({ ...early, faults: [{ type: 'LowDisk', ...window }] }, systemsOf(system));
+
+    expect(parsed).toEqual({ ok: true, scenario: { ...early, faults: [] } });
+  });
+
+  it.each([
+    [{ ...FORMS[0][0], latMs: 1 }, 'faults[0].latMs'],
+    [{ type: 'Isolate', only: 'late' }, 'faults[0].kind'],
+    [{ type: 'Pause', only: 'writing' }, 'faults[0].only'],
+  ])('is refused with a wrong field: %j', (form, path) => {
+    const scenario = { ...calm, faults: [{ ...form, ...window }] };
+
+    expect(parseScenario(scenario, systemsOf(system))).toMatchObject({ problems: [{ path }] });
+  });
 
   it.each([...FORMS.flat(), { type: 'FullDisk', freeBytes: 1 } as const])(
     'is refused, and does nothing else: %j',

@@ -3,7 +3,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseScenario, parseTrace, run, type KeyValueScenario } from '../../../../sim/index.js';
+import { ALL_PROFILES, profileNames } from '../../../../sim/store/profiles/profiles.js';
+import { parseScenario, parseTrace, run, scenarioOf, type KeyValueScenario } from '../../../../sim/index.js';
+import { migrateScenario } from '../../../../sim/scenario/migrations/migrate.js';
+import { keyValueRules } from '../../../../sim/store/schema.js';
 import type { KeyValueSettings } from '../../../../sim/store/settings.js';
 import { SCENARIO_FOLDER } from '../../../tools/bug-bank/guards.js';
 
@@ -36,4 +39,12 @@ describe('a scenario of a release', () => {
       expect(opened(scenario)).toEqual(parseTrace(text).header.scenario);
     },
   );
+});
+
+it.each([ALL_PROFILES, ...profileNames])('a scenario of the profile %s needs no conversion', (profile) => {
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const scenario = scenarioOf(profile, seed);
+
+    expect(migrateScenario(scenario, keyValueRules)).toBe(scenario);
+  }
 });

@@ -300,7 +300,6 @@ describe('the schema as a document', () => {
         'epochMs',
         'linger',
         'restartsAfterThrow',
-        'namesStalls',
       ].sort(),
     );
     expect(document.required).not.toContain('spares');

@@ -151,11 +151,18 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/simulator/sweep/failure-names.ts', 'number >= MAX_NAMES', 'true'),
     ),
   ],
-  'test/sim/system/verdicts.test.ts': [
+  'test/sim/scenario/migrations/released-scenarios.test.ts': [
     bug(
-      'released-stall-renamed',
-      'a saved scenario of a release fails with another name',
-      edit('sim/system/stall.ts', 'namesStalls === true', 'true'),
+      'old-settings-kept',
+      'the settings of a scenario of an earlier release are not converted',
+      edit('sim/scenario/migrations/migrate.ts', 'rules?.migrate?.(common) ?? common', 'common'),
+    ),
+  ],
+  'test/sim/scenario/migrations/faults.test.ts': [
+    bug(
+      'old-faults-kept',
+      'the faults of release 0.3.0 are not converted',
+      edit('sim/scenario/migrations/migrate.ts', 'withCurrentFaults(withoutFields(', '(withoutFields('),
     ),
   ],
   'test/sim/store/one-clock.test.ts': [
