@@ -29,7 +29,7 @@ import { fullClusterName } from './cluster-name.js';
 import { ownHosting, replicatedHosting, type AnyHost } from './hosting.js';
 import { watchLowDisk } from './low-disk.js';
 import { REQUIRED_OF_PROCESS, type ProcessOptions } from './process-options.js';
-import { hostOptions, hostSettingsOf } from './settings.js';
+import { hostOptions, problemWithHostSettings, replicatedTuningOf } from './settings.js';
 import { upgradeRoutes } from './upgrade-routes.js';
 import { createMachineUpgrade } from './upgrade.js';
 import { withWholeLists } from './whole-lists.js';
@@ -99,11 +99,12 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
   if (deployment === undefined)
     throw new StartRefused(`the system "${name}" has no machine to host: make it with defineSystem`);
   const code = codeIn(system);
-  const { tuning, warnings } = hostSettingsOf(
+  const problem = problemWithHostSettings(
     { ...options.tuning, ...options.limits },
     { isReplicated: code !== undefined, isRecorded: options.record !== undefined },
   );
-  for (const warning of warnings) log.warn({ event: 'no-effect' }, warning);
+  if (problem !== undefined) throw new StartRefused(problem);
+  const tuning = replicatedTuningOf(options.tuning ?? {});
   const hosting =
     code === undefined ? ownHosting(deployment, options) : replicatedHosting(code, options, tuning);
   const voters = [...peers.keys()].sort((a, b) => a - b);

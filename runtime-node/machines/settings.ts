@@ -1,4 +1,4 @@
-/** Which of the store's settings the host of a user's machine uses. `wavetank serve` warns of the others, and the functions that start a node refuse them. */
+/** Which of the store's settings the host of a user's machine uses. A node refuses the others. */
 
 import { DEFAULT_RAFT_OPTIONS } from '../../core/raft/defaults.js';
 import type { Tuning } from '../../core/replicated/state.js';
@@ -61,31 +61,41 @@ export function hostOptions(isReplicated: boolean): Known<HostedOptions> {
   };
 }
 
-export interface HostSettings {
-  readonly tuning: Partial<Tuning>;
-  /** One for each setting that has no effect. */
-  readonly warnings: readonly string[];
+export interface SettingsHost {
+  readonly isReplicated: boolean;
+  readonly isRecorded: boolean;
 }
 
-export function hostSettingsOf(
+/** Undefined if the host uses each of these settings, and their values fit. */
+export function problemWithHostSettings(
   settings: object,
-  { isReplicated, isRecorded }: { readonly isReplicated: boolean; readonly isRecorded: boolean },
-): HostSettings {
-  const tuning: Record<string, number> = {};
-  const warnings: string[] = [];
+  { isReplicated, isRecorded }: SettingsHost,
+): string | undefined {
   for (const [name, value] of Object.entries(settings) as [string, number | undefined][]) {
     if (value === undefined || OF_EVERY_HOST.includes(name)) continue;
     if ((isRecorded || isReplicated) && name === 'minFreeDiskBytes') continue;
     const [field, least = 0] = (isReplicated ? OF_REPLICATED.get(name) : undefined) ?? [];
-    if (field === undefined) warnings.push(noEffectOf(`the setting ${name}`, isReplicated));
-    else if (Number.isSafeInteger(value) && value >= least) tuning[field] = value;
-    else warnings.push(`the setting ${name} has no effect: give a whole number of ${least} or more`);
+    if (field === undefined) return noEffectOf(`the setting ${name}`, isReplicated);
+    if (!Number.isSafeInteger(value) || value < least)
+      return `the setting ${name} must be a whole number of ${least} or more, but is ${value}`;
   }
-  const { electionTimeoutMs, heartbeatIntervalMs } = { ...DEFAULT_RAFT_OPTIONS, ...tuning };
-  if (electionTimeoutMs >= 2 * heartbeatIntervalMs) return { tuning, warnings };
-  const { electionTimeoutMs: _, heartbeatIntervalMs: __, ...others } = tuning;
-  const tooShort = `electionTimeoutMs (${electionTimeoutMs}) must be at least twice heartbeatIntervalMs (${heartbeatIntervalMs}), so both keep their defaults`;
-  return { tuning: others, warnings: [...warnings, tooShort] };
+  const { electionTimeoutMs, heartbeatIntervalMs } = {
+    ...DEFAULT_RAFT_OPTIONS,
+    ...replicatedTuningOf(settings),
+  };
+  return electionTimeoutMs < 2 * heartbeatIntervalMs
+    ? `electionTimeoutMs (${electionTimeoutMs}) must be at least twice heartbeatIntervalMs (${heartbeatIntervalMs})`
+    : undefined;
+}
+
+/** Those of the settings that the machine of a replicated service takes. */
+export function replicatedTuningOf(settings: object): Partial<Tuning> {
+  return Object.fromEntries(
+    Object.entries(settings).flatMap(([name, value]: [string, unknown]) => {
+      const [field] = OF_REPLICATED.get(name) ?? [];
+      return field === undefined || value === undefined ? [] : [[field, value]];
+    }),
+  );
 }
 
 export function noEffectOf(what: string, isReplicated: boolean): string {

@@ -145,7 +145,6 @@ const OTHER_ADVICE = {
   'runtime-node/cli/cluster/recover.ts': [1, 'a read-only folder cannot be locked'],
   'runtime-node/cli/cluster/restore.ts': [3, 'what the restored data lacks'],
   'runtime-node/cli/cluster/status.ts': [1, 'what the nodes say of their health'],
-  'runtime-node/cli/cluster/up.ts': [1, 'a flag or a setting has no effect on this system'],
   'runtime-node/cli/cluster/workflow.ts': [1, 'what a real run has noted'],
   'runtime-node/cli/sim/view.ts': [1, 'what an exported page shows or leaves out'],
   'runtime-node/modules/load-module.ts': [1, 'the named file is older than its source'],

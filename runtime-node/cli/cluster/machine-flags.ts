@@ -1,16 +1,15 @@
-/** The store's flags that a user's machine does not use. */
+/** Refuses the store's flags and settings that a user's machine does not use. */
 
 import type { Command } from 'commander';
 
 import { codeIn } from '../../../core/replicated/carried.js';
-import { hostSettingsOf, noEffectOf } from '../../machines/settings.js';
+import { noEffectOf, problemWithHostSettings } from '../../machines/settings.js';
 import { machineIn, type Service } from '../../modules/service-file.js';
 import { refuseArguments } from '../shared/refuse.js';
 import type { ForwardedFlags } from './node-flags.js';
 import { settingsOf } from './settings.js';
 
-/** Releases have accepted these, so they only get a warning. */
-const UNUSED: readonly string[] = [
+const ONLY_STORE: readonly string[] = [
   '--bootstrap-without',
   '--advertise-client',
   '--partitions',
@@ -19,17 +18,14 @@ const UNUSED: readonly string[] = [
   '--allow-origin',
 ];
 const ONLY_REPLICATED: readonly string[] = ['--advertise', '--effect-memory'];
-/** Settings of the store that no release has accepted for a machine. */
-const REFUSED_SETTINGS: readonly string[] = ['entityReserveBytes'];
 
-/** Ends the command for a flag that must not be given. Returns the warnings for the other unused flags. */
 export function checkMachineFlags(
   service: Service | undefined,
   flags: ForwardedFlags,
   command: Command,
-): readonly string[] {
+): void {
   const machine = machineIn(service);
-  if (machine === undefined) return [];
+  if (machine === undefined) return;
   const isReplicated = codeIn(machine) !== undefined;
   if (flags.backupStore !== undefined && !isReplicated)
     refuseArguments(
@@ -38,39 +34,35 @@ export function checkMachineFlags(
     );
   if (flags.restoreRoot !== undefined)
     refuseArguments(command, `${noEffectOf('--restore-root', isReplicated)}, and use \`wavetank restore\`.`);
-  const refused = REFUSED_SETTINGS.find((name) => name in flags.set);
-  if (refused !== undefined)
-    refuseArguments(command, `${noEffectOf(`the setting ${refused}`, isReplicated)}.`);
-  const given = givenFlags(command);
-  const unused = given.filter(
-    (flag) => UNUSED.includes(flag) || (ONLY_REPLICATED.includes(flag) && !isReplicated),
-  );
-  return [
-    ...unused.map((flag) => noEffectOf(flag, isReplicated)),
-    ...(given.includes('--memory')
-      ? [
-          '--memory does not limit the state of this node: size its heap with NODE_OPTIONS=--max-old-space-size=MB',
-        ]
-      : []),
-  ];
-}
-
-/** What each node will log about its settings. */
-export function warningsOfSettings(service: Service | undefined, flags: ForwardedFlags): readonly string[] {
-  const machine = machineIn(service);
-  if (machine === undefined) return [];
-  const host = { isReplicated: codeIn(machine) !== undefined, isRecorded: flags.record !== undefined };
-  return hostSettingsOf(settingsOf(flags), host).warnings;
+  const unused = isReplicated ? ONLY_STORE : [...ONLY_STORE, ...ONLY_REPLICATED];
+  const stray = firstGiven(command, unused);
+  if (stray !== undefined) refuseArguments(command, `${noEffectOf(stray, isReplicated)}.`);
+  const memory = firstGiven(command, ['--memory']);
+  if (memory !== undefined)
+    refuseArguments(
+      command,
+      `${noEffectOf(memory, isReplicated)}, and size the heap with NODE_OPTIONS=--max-old-space-size=MB.`,
+    );
+  const problem = problemWithHostSettings(settingsOf(flags), {
+    isReplicated,
+    isRecorded: flags.record !== undefined,
+  });
+  if (problem !== undefined) refuseArguments(command, `${problem}.`);
 }
 
 /** For `restore` and `recover` of a replicated service. */
 export function refuseStoreFlags(command: Command, flags: readonly string[]): void {
-  const stray = givenFlags(command).find((flag) => flags.includes(flag));
+  const stray = firstGiven(command, flags);
   if (stray !== undefined) refuseArguments(command, `${noEffectOf(stray, true)}.`);
 }
 
-function givenFlags(command: Command): readonly string[] {
-  return command.options
-    .filter((option) => (command.getOptionValueSource(option.attributeName()) ?? 'default') !== 'default')
-    .map((option) => `--${option.name()}`);
+/** The first of these flags that the user has given, with its variable if that has set it. */
+function firstGiven(command: Command, flags: readonly string[]): string | undefined {
+  for (const option of command.options) {
+    const flag = `--${option.name()}`;
+    const source = command.getOptionValueSource(option.attributeName()) ?? 'default';
+    if (source !== 'default' && flags.includes(flag))
+      return source === 'env' ? `${flag} (${option.envVar})` : flag;
+  }
+  return undefined;
 }

@@ -79,7 +79,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const record = recordOptionsOf(flags, command);
   const count = threadCountOf(flags, { service, record, memoryBytes }, command);
   const backups = backupOptionsOf(flags, command);
-  const unused = checkMachineFlags(service, flags, command);
+  checkMachineFlags(service, flags, command);
   const security = securityFilesOf(flags, flags.id, command);
   // Loaded here, so that the other commands start without them.
   const [{ createLog }, { readTlsIdentity }] = await Promise.all([
@@ -87,7 +87,6 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     import('../../tls/server-certificate.js'),
   ]);
   const log = createLog(flags.logLevel, { node: flags.id });
-  for (const warning of unused) log.warn({ event: 'no-effect' }, warning);
   if (service !== undefined) logStrayRejections(log);
   const tracing = tracingOf(flags, command, (message) => log.warn({}, message));
   if (tracing !== undefined && machineIn(service) !== undefined)

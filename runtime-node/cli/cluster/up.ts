@@ -22,7 +22,7 @@ import { stopOnSignals } from '../shared/signals.js';
 import { rewriteLine } from '../../support/terminal.js';
 import { backupOptionsOf } from './backup-flags.js';
 import { viewPartitions } from './cluster-view.js';
-import { checkMachineFlags, warningsOfSettings } from './machine-flags.js';
+import { checkMachineFlags } from './machine-flags.js';
 import { FORWARDED_FLAGS, type ForwardedFlags } from './node-flags.js';
 import { refusePageOfMachine } from './page-flag.js';
 import { recordOptionsOf } from './record-flags.js';
@@ -111,11 +111,7 @@ async function up(flags: UpFlags, command: Command): Promise<void> {
   const record = recordOptionsOf(flags, command);
   // Report bad flags once here, instead of in every node.
   backupOptionsOf(flags, command);
-  for (const warning of [
-    ...checkMachineFlags(service, flags, command),
-    ...warningsOfSettings(service, flags),
-  ])
-    process.stderr.write(`warning: ${warning}\n`);
+  checkMachineFlags(service, flags, command);
   await refuseBadSecurity(flags, flags.nodes, command);
   const data = command.getOptionValueSource('data') === 'default' ? dataFolderFor(service) : flags.data;
   const count = threadCountOf(flags, { service, record, nodes: flags.nodes }, command);

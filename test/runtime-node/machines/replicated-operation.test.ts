@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import { createAddressBook } from '../../../runtime-node/machines/addresses.js';
 import { mayStop } from '../../../runtime-node/machines/operator-routes.js';
-import { hostSettingsOf } from '../../../runtime-node/machines/settings.js';
+import { problemWithHostSettings, replicatedTuningOf } from '../../../runtime-node/machines/settings.js';
 import { currentReplica } from '../../../runtime-node/store/replicated/backups.js';
 import type { Address } from '../../../runtime-node/support/address.js';
 import { createLog } from '../../../runtime-node/support/log.js';
@@ -11,23 +11,23 @@ import { handCluster } from '../../core/replicated/cluster.js';
 import { defined } from '../../support/defined.js';
 
 describe('a setting', () => {
-  const of = (settings: object, isReplicated = true) =>
-    hostSettingsOf(settings, { isReplicated, isRecorded: false });
+  const problemWith = (settings: object, isReplicated: boolean) =>
+    problemWithHostSettings(settings, { isReplicated, isRecorded: false });
 
   it('of Raft takes effect on a replicated service', () => {
-    expect(of({ electionTimeoutMs: 5_000, maxConnections: 9 })).toEqual({
-      tuning: { electionTimeoutMs: 5_000 },
-      warnings: [],
-    });
+    const settings = { electionTimeoutMs: 5_000, maxConnections: 9 };
+
+    expect(problemWith(settings, true)).toBeUndefined();
+    expect(replicatedTuningOf(settings)).toEqual({ electionTimeoutMs: 5_000 });
   });
 
   it.each([
     [{ electionTimeoutMs: 5_000 }, false, 'no effect on a machine of your own'],
     [{ maxScripts: 1 }, true, 'no effect on a replicated service'],
-    [{ heartbeatIntervalMs: 400 }, true, 'both keep their defaults'],
-    [{ keepEntries: 'many' }, true, 'give a whole number'],
-  ])('%j gets a warning', (settings, isReplicated, warning) => {
-    expect(of(settings, isReplicated)).toEqual({ tuning: {}, warnings: [expect.stringContaining(warning)] });
+    [{ heartbeatIntervalMs: 400 }, true, 'at least twice'],
+    [{ keepEntries: 'many' }, true, 'must be a whole number'],
+  ])('%j is refused', (settings, isReplicated, problem) => {
+    expect(problemWith(settings, isReplicated)).toContain(problem);
   });
 });
 

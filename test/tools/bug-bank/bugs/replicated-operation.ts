@@ -87,6 +87,15 @@ export const REPLICATED_OPERATION: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/machines/replicated-operation.test.ts': [
     bug(
+      'unused-setting-accepted',
+      'a machine starts with a setting that it does not use',
+      edit(
+        'runtime-node/machines/settings.ts',
+        'return noEffectOf(`the setting ${name}`, isReplicated);',
+        'continue;',
+      ),
+    ),
+    bug(
       'replicated-backup-lags',
       'a backup lacks acknowledged commands',
       edit('runtime-node/store/replicated/backups.ts', 'state.applied >= committed', 'true'),
