@@ -7,6 +7,7 @@ export const LONG_IN_GATE: readonly string[] = [
   'test/sim/store/sweep.long.test.ts',
   'test/upgrades/folders-and-backups.long.test.ts',
   'test/upgrades/machines.long.test.ts',
+  'test/upgrades/machines.old-data.long.test.ts',
   'test/upgrades/rolling-upgrade.long.test.ts',
 ];
 

@@ -19,13 +19,18 @@ export interface MachineCluster extends RealCluster {
   /** Starts the nodes anew, after SIGTERM if they run, and waits until they take clients. */
   restart(nodes: readonly number[], release: Release): Promise<void>;
   /** Status 0 if the node does not answer. */
-  call(node: number, path: string, body?: unknown): Promise<{ status: number; text: string }>;
+  call(
+    node: number,
+    path: string,
+    body?: unknown,
+    headers?: Record<string, string>,
+  ): Promise<{ status: number; text: string }>;
   /** Repeats the request until it is answered. */
   ask(node: number, request: unknown): Promise<unknown>;
   upgrade(command: 'status' | 'finalize', ...nodes: number[]): ReturnType<typeof run>;
 }
 
-const RELEASES: readonly Release[] = [5, 6, 7, 8, 'current'];
+const RELEASES: readonly Release[] = [2, 3, 4, 5, 6, 7, 8, 'current'];
 const programOf = (release: Release): string => (release === 'current' ? CURRENT : releaseProgram(release));
 
 export async function machineCluster(
@@ -37,10 +42,10 @@ export async function machineCluster(
   onTestFinished(() => cluster.destroy());
   onTestFailed(() => void process.stderr.write(cluster.logs() + cluster.describeProcesses()));
 
-  const call: MachineCluster['call'] = (node, path, body) => {
+  const call: MachineCluster['call'] = (node, path, body, headers) => {
     const post = {
       method: 'POST',
-      headers: { 'content-type': 'application/json' },
+      headers: { 'content-type': 'application/json', ...headers },
       body: JSON.stringify(body),
     };
     return fetch(`${cluster.endpoints[node - 1]}${path}`, body === undefined ? {} : post)

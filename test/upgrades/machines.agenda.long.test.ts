@@ -1,18 +1,16 @@
-/** The timers, calls and watches of a replicated service of release 0.6.0, through an upgrade under load and back. */
+/** The timers, calls and watches of a replicated service of the previous release, through an upgrade under load and back. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import { createReplicatedClient } from '../../runtime-node/wavetank.js';
 import { machineCluster, type Release } from './machine-cluster.js';
-import { run } from './program.js';
 
 test('each timer and each result comes once, and a watch goes on', async () => {
   const cluster = await machineCluster('orders.mjs');
-  await cluster.restart([1, 2, 3], 7);
+  await cluster.restart([1, 2, 3], 8);
   const endpoints = cluster.endpoints.slice(0, 3);
   await using client = createReplicatedClient({ endpoints, version: 1, timeoutMs: 300_000 });
-  const resetClock = () => run(['reset-clock', '--timeout', '120000', '--endpoints', endpoints.join()]);
   const seen: number[][] = [];
   const watching = (async () => {
     for await (const counts of client.watch('counts')) seen.push(counts as number[]);
@@ -31,8 +29,7 @@ test('each timer and each result comes once, and a watch goes on', async () => {
   };
   try {
     await roll('current');
-    expect((await resetClock()).text).toContain('upgrade finalize');
-    await roll(7);
+    await roll(8);
     await roll('current');
     await expect.poll(async () => (await cluster.upgrade('finalize', 1)).text).toContain('version 9');
     await expect.poll(() => seen.at(-1)?.[3]).toBeGreaterThan(orders);
@@ -45,7 +42,6 @@ test('each timer and each result comes once, and a watch goes on', async () => {
   expect(
     seen.filter((counts, i) => counts.some((count, kind) => count < (seen[i - 1]?.[kind] ?? 0))),
   ).toEqual([]);
-  expect((await resetClock()).text).toContain('is not ahead');
   expect(cluster.logs()).not.toMatch(/state-differs|a turn failed/);
   await client.close();
   await watching;

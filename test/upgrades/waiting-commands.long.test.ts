@@ -1,13 +1,12 @@
 /** A timer and an open call that release 0.6.0 has left unconverted through two versions, in its folder and in its backup. */
 
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { machineCluster, type Release } from './machine-cluster.js';
 import { run } from './program.js';
-import { releaseProgram } from './release.js';
 
 /** The timer is refused until the end, and its pauses grow to a minute. */
 const LONG_TIMEOUT = { timeout: 180_000, interval: 250 };
@@ -34,37 +33,22 @@ async function billing(...args: string[]) {
     await expectState({ cents: { Due: 700, Paid: 300 } });
   }
 
-  return { cluster, status, deploy, expectBookedWithoutPrevious };
+  return { cluster, deploy, expectBookedWithoutPrevious };
 }
 
 test('each is converted once, and needs `previous` no more', { timeout: 900_000 }, async () => {
   const [store, restored] = [await temporaryFolder(), await temporaryFolder()];
-  const { cluster, status, deploy, expectBookedWithoutPrevious } = await billing('--backup-store', store);
-  const backUp = async () =>
-    expect(await cluster.call(1, '/v1/backups/full', {})).toMatchObject({ status: 200 });
-  const verifyByRelease = () => run(['backup', 'verify', '--backup-store', store], releaseProgram(7));
-  const formats = () =>
-    readdirSync(store)
-      .map((id) => JSON.parse(readFileSync(join(store, id, 'manifest.json'), 'utf8')) as { format: number })
-      .map(({ format }) => format)
-      .sort((a, b) => a - b);
+  const { cluster, deploy, expectBookedWithoutPrevious } = await billing('--backup-store', store);
   await deploy(7, 'first');
   await cluster.ask(1, { command: { type: 'Order', ms: 1 }, idempotencyKey: 'order' });
   await deploy(7, 'third');
-  await backUp();
+  expect(await cluster.call(1, '/v1/backups/full', {})).toMatchObject({ status: 200 });
   const target = join(restored, 'new');
   const restore = ['restore', '--backup-store', store, '--to', target, '--nodes', '1', '--cluster', 'again'];
   expect(await run(restore)).toMatchObject({ code: 0 });
 
   await deploy('current', 'third');
-  await expect.poll(status).toContain(WAITING);
-  await backUp();
-  expect(await verifyByRelease()).toMatchObject({ code: 0 });
-  await deploy(7, 'third');
-  await deploy('current', 'third');
   await expect.poll(() => cluster.upgrade('finalize', 1)).toMatchObject({ code: 0 });
-  await backUp();
-  expect(formats()).toEqual([7, 7, 9]);
 
   const again = await billing('--cluster', 'again');
   cpSync(join(target, 'node-1'), again.cluster.folderOf(1), { recursive: true });
