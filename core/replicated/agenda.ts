@@ -23,7 +23,7 @@ export interface Agenda {
   readonly calls: Table;
   /** The number of asks so far. */
   readonly asked: number;
-  /** The last version to which all commands were converted (`converting.ts`). Absent before cluster version 8. */
+  /** The last version to which all commands were converted (`converting.ts`). Absent until the first conversion. */
   readonly convertedTo?: number;
   /** The last version, up to `convertedTo`, that had a `migrateCommand`. */
   readonly convertedBy?: number;
@@ -55,7 +55,7 @@ export interface Timer {
   readonly unconverted?: Unconverted;
   /** How often the command was refused. */
   readonly failures?: number;
-  /** The last refusal, and the id at the first one, by which an operator knows the timer. Absent before cluster version 8, like `setAt`. */
+  /** The last refusal, and the id at the first one, by which an operator knows the timer. Release 0.6.0 stored neither, and no `setAt`. */
   readonly error?: string;
   readonly firstId?: string;
   /** For a timer of `at`: `now` of the command that has set it. */

@@ -14,7 +14,7 @@ import { isEffect, type AnyEffect } from '../machine/effect.js';
 import { namedKey } from '../machine/named-key.js';
 import type { Target, Then } from '../machine/target.js';
 import { EMPTY_AGENDA, newTimer, nextCallId, withAsk, type Agenda, type Ask, type Timer } from './agenda.js';
-import { encodeWithin, MAX_ASK_BYTES, MAX_OPEN_CALLS, MAX_REPLY_BYTES, NotStorable } from './limits.js';
+import { encodeWithin, MAX_ASK_BYTES, MAX_REPLY_BYTES, NotStorable } from './limits.js';
 
 /** The last argument of `apply`. What it is asked to do is committed with the new state. Pass it on whole: a spread copies only `now`. */
 export interface CommandContext<Command = unknown> extends Added<{
@@ -48,8 +48,6 @@ export interface Surroundings {
   readonly isOwn?: boolean;
   /** Encoded. */
   readonly caller?: string | undefined;
-  /** The cluster may still go back to release 0.6.0, so the agenda keeps its limit and its fields. */
-  readonly hasOldAgenda?: boolean | undefined;
   /** Absent for an entry in the format of release 0.5.0. */
   readonly leader?:
     | {
@@ -72,12 +70,13 @@ export interface Asked {
 
 export function openContext(
   { version, effects }: { readonly version: number; readonly effects: readonly AnyEffect[] },
-  { now, caller, leader, isOwn = false, hasOldAgenda = false }: Surroundings,
+  { now, caller, leader, isOwn = false }: Surroundings,
 ): { readonly context: CommandContext; readonly asked: Asked } {
   const { clockMs = 0, name: keyPrefix = '' } = leader ?? {};
   const asked: Asked = { asks: [], bytes: 0, agenda: leader?.agenda ?? EMPTY_AGENDA, readsCaller: false };
 
   function ask(what: Ask): void {
+    // An entry of release 0.5.0 had no agenda. `apply` may have caught this error, so its text stays.
     if (leader === undefined)
       throw new Error('timers and effects need a finalized upgrade: run `wavetank upgrade finalize`');
     asked.bytes += JSON.stringify(what).length;
@@ -99,7 +98,7 @@ export function openContext(
 
   function at(time: number, later: unknown, name?: string): void {
     checkDate(time);
-    setTimer({ now: Math.max(now, Math.ceil(time)), ...(!hasOldAgenda && { setAt: now }) }, later, name);
+    setTimer({ now: Math.max(now, Math.ceil(time)), setAt: now }, later, name);
   }
 
   function cancel(name: string): void {
@@ -112,11 +111,6 @@ export function openContext(
     const { name: to, withinMs } = effect;
     if (!effects.some(({ name }) => name === to))
       throw new TypeError(`the effect "${to}" is not in \`effects\` of the definition: add it there`);
-    if (hasOldAgenda && asked.agenda.calls.rows.size >= MAX_OPEN_CALLS)
-      throw new NotStorable(
-        `${MAX_OPEN_CALLS} calls of effects are open: send the command again when some have ended`,
-        true,
-      );
     ask({
       type: 'Call',
       id: nextCallId(asked.agenda),
@@ -145,7 +139,7 @@ export function openContext(
     post(effect, input);
   }
 
-  // A program of release 0.5.0 may store, clone or compare its context. So it is a plain object that lists only `now`.
+  // Under an entry of release 0.5.0, `apply` may have stored, cloned or compared its context. So that lists only `now`.
   const context = { now };
   Object.defineProperty(context, ADDED, { value: { after, at, cancel, send, call, getCaller, isOwn } });
   for (const [name, accessor] of ACCESSORS) Object.defineProperty(context, name, accessor);

@@ -22,16 +22,13 @@ import { valueIn } from './table.js';
 import { idOfKey, isKey, SHARED_KEY_PREFIX } from './used-keys.js';
 
 /** What stays the same within an entry. */
-export interface Decider extends Pick<
-  Call,
-  'maxBytes' | 'safeBytes' | 'fullDisk' | 'isForDebugger' | 'hasOldAgenda'
-> {
+export interface Decider extends Pick<Call, 'maxBytes' | 'safeBytes' | 'fullDisk' | 'isForDebugger'> {
   readonly isHeapLimit: boolean;
   readonly code: Code;
   readonly node: number;
   readonly index: number;
   readonly heading: Heading;
-  readonly hasUserKeys?: boolean;
+  readonly hasUserKeys: boolean;
   /** If present, the command gets this instead of being run. */
   readonly refusal?: Refused;
   readonly enter?: Enter;
@@ -96,11 +93,7 @@ export function decideRequest(decider: Decider, before: Draft, queued: Queued): 
  * Chooses the row of an idempotency key. A retry must find its first attempt, whichever release has stored that, and also under a leader
  * that does not know yet that the upgrade is finalized. Release 0.7.0 finds only shared rows, which may have the user in their digest.
  */
-function withRowOfKey(
-  { hasUserKeys = false }: Decider,
-  { sessions, service }: Served,
-  request: Queued,
-): Queued {
+function withRowOfKey({ hasUserKeys }: Decider, { sessions, service }: Served, request: Queued): Queued {
   const { known, header, user } = request;
   if (known?.id.startsWith(SHARED_KEY_PREFIX) !== true) return request;
   const isUsed = (id: string): boolean =>
@@ -220,10 +213,8 @@ export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft 
       failures: failures + 1,
       ...(name && { name }),
       ...(unconverted && { unconverted }),
-      ...(decider.hasOldAgenda !== true && {
-        firstId,
-        error: (JSON.parse(decided.outcome) as Refused).reason,
-      }),
+      firstId,
+      error: (JSON.parse(decided.outcome) as Refused).reason,
     });
     decided = { ...decided, asks: [again] };
     replica = { ...before, service: { ...service, agenda: withAsk(service.agenda, again) } };
@@ -237,18 +228,7 @@ export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft 
 }
 
 function decideCommand(
-  {
-    code,
-    heading,
-    refusal,
-    enter,
-    maxBytes,
-    safeBytes,
-    fullDisk,
-    isHeapLimit,
-    isForDebugger,
-    hasOldAgenda,
-  }: Decider,
+  { code, heading, refusal, enter, maxBytes, safeBytes, fullDisk, isHeapLimit, isForDebugger }: Decider,
   before: Served,
   { now, clientVersion: version, caller, ends }: Handled,
   command: string,
@@ -264,7 +244,6 @@ function decideCommand(
     fullDisk,
     isHeapLimit,
     isForDebugger,
-    hasOldAgenda,
     isOwn: ends !== undefined,
   };
   enter?.(`\`apply\` of "${code.name}"`, () => [command]);

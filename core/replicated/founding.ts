@@ -69,7 +69,7 @@ export function whyNoLeader({
   founders,
   marks,
 }: Pick<ReplicatedState, 'cluster' | 'founders' | 'marks'>): string {
-  if (marks?.hasOlderCopy === true)
+  if (marks.hasOlderCopy)
     return 'the data folder of this node is an older copy: it rejoins when a majority runs with current folders. If there is none, use `wavetank recover`';
   if (cluster !== 0)
     return 'this node knows no leader: a majority of the voters must run, and this node must be a member';

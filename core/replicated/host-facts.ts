@@ -1,4 +1,4 @@
-/** What only the host of a real node knows. It is in the node's state, so that a recording replays. */
+/** What only the host of a node knows. It is in the node's state, so that a recording replays. */
 
 import type { ClusterVersion } from '../versions/cluster-version.js';
 import type { HostReport } from './protocol.js';
@@ -14,8 +14,8 @@ export interface HostFacts {
   readonly heap: Heap;
   /** The size that the state had when the disk became almost full. Absent while the disk has room. */
   readonly diskFullAtBytes?: number;
-  /** The user's code is not stopped before this time, however short the election timeout is. Release 0.6.0 had none. */
-  readonly leastLimitMs?: number;
+  /** The user's code is not stopped before this time, however short the election timeout is. */
+  readonly leastLimitMs: number;
   /** The process has no idle time. */
   readonly isOverloaded?: boolean;
 }

@@ -220,11 +220,9 @@ export interface Backlog {
 /** All who wait for another answer of one read. */
 export interface Watch {
   readonly tag: string;
-  /** The applied index at which the read gave that tag. */
-  readonly index: number;
   readonly readsTime: boolean;
-  /** What the read has used. Absent before cluster version 8. */
-  readonly uses?: readonly Use[];
+  /** What the read has used. */
+  readonly uses: readonly Use[];
   /** Some of that has changed since. */
   readonly isStale?: true;
   readonly keptUntil?: number;

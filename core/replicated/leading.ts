@@ -12,17 +12,9 @@ import { DEEPEST, encodeAnswer, type Replica } from './replica.js';
 import { nodeOf } from './roster.js';
 import { post, type Work } from './state.js';
 
-/** Whether this node knows that the upgrade from release 0.5.0 is finalized. */
-export function usesResults({ state: { host, replica } }: Work): boolean {
-  return (
-    replica?.service !== undefined ||
-    (host !== undefined && isInVersion(host.clusterVersion, 'replicatedResults'))
-  );
-}
-
 /** Whether this node knows that an upgrade with this feature is finalized. */
 export function hasFeature({ state: { host } }: Pick<Work, 'state'>, feature: Feature): boolean {
-  return host !== undefined && isInVersion(host.clusterVersion, feature);
+  return isInVersion(host.clusterVersion, feature);
 }
 
 /** The node must lead. */

@@ -11,8 +11,6 @@ export const MAX_REPLY_BYTES: number = 256 << 10;
 export const MAX_READ_BYTES: number = 16 << 20;
 /** For the timers and calls of one command. Its entry of the log must fit into a frame. */
 export const MAX_ASK_BYTES: number = 16 << 20;
-/** Before cluster version 8, because a leader of release 0.6.0 works on all of them in each turn. */
-export const MAX_OPEN_CALLS: number = 4_096;
 export const MAX_WATCH_WAIT_MS: number = 60_000;
 export const MAX_BATCH: number = 64;
 export const MAX_KEY_LENGTH: number = 256;

@@ -2,7 +2,7 @@
  * Lets a slow command or read run without an election. The leader sends no heartbeats meanwhile, so the followers must be asked to
  * wait. That only delays campaigns and CheckQuorum, on which no guarantee depends. If the leader dies, they elect later.
  *
- * The host asks them while the call runs (`expectSilence`). It cannot do so within a long native call, and release 0.6.0 ignores it.
+ * The host asks them while the call runs (`expectSilence`). It cannot do so within a long native call.
  * So a call that is known to be slow runs in a long turn, which the leader announces first.
  */
 

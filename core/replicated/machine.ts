@@ -22,15 +22,16 @@ import { nextDeadline, restoreRaft } from '../raft/state.js';
 import { closeReads, closeTurn, receive, tick } from '../raft/step.js';
 import { drawElectionTimeout, openTurn } from '../raft/turn.js';
 import { endTransfers, offerSnapshot, partReceived, partWanted, snapshotOffered } from './catch-up.js';
-import { codeAt, MissingCode, type Code } from './code.js';
+import { codeAt, type Code } from './code.js';
 import { bytesOf, digestOf } from './contents.js';
 import { joinCluster, tryFounding } from './founding.js';
 import type { HostFacts } from './host-facts.js';
-import { hasFeature, replicaOf, usesResults } from './leading.js';
+import { hasFeature, replicaOf } from './leading.js';
 import { MAX_STATE_BYTES } from './limits.js';
 import { allowForLongTurn, busyMsOf } from './long-turns.js';
 import { followRoster } from './members.js';
 import { endMigration } from './migration.js';
+import { checkReplay } from './migrations/check-replay.js';
 import { excuseLinks, probed, probeIfDue } from './node-health.js';
 import {
   advanceOwnMark,
@@ -52,14 +53,13 @@ import {
   applyCommitted,
   giveUpProposals,
   giveUpRequests,
-  proposeUpgrade,
   requestReceived,
   serve,
 } from './requests.js';
 import { SIDE_SHARE } from './room.js';
 import { newMemberId, nodeOf, type RosterMember } from './roster.js';
 import { checkShape } from './shape.js';
-import { advanceSnapshot, beginSnapshot } from './snapshots.js';
+import { advanceSnapshot } from './snapshots.js';
 import {
   post,
   type Effect,
@@ -79,7 +79,7 @@ export interface ReplicatedNode {
   /** The nodes with which the cluster begins, in ascending order. A node that joins later has none. */
   readonly founders: readonly RosterMember[];
   readonly tuning?: Partial<Tuning>;
-  readonly host?: HostFacts | undefined;
+  readonly host: HostFacts;
   /** Each step gives the calls of the user's code as its `notices`. */
   readonly isObserved?: boolean;
   /** Without it, code that never returns stops the node. */
@@ -114,7 +114,7 @@ function start(
   options: ReplicatedNode,
   { now, entropy, incarnation, stored }: Boot<Stored>,
 ): Step<ReplicatedState, Effect> {
-  const heapBytes = options.host?.heap.limitBytes ?? Infinity;
+  const heapBytes = options.host.heap.limitBytes;
   const maxKeepBytes = Math.min(DEFAULT_TUNING.maxKeepBytes, Math.floor(SIDE_SHARE * heapBytes));
   const tuning = { ...DEFAULT_TUNING, maxKeepBytes, ...options.tuning };
   const found = restoreOwnRecords(stored);
@@ -124,11 +124,11 @@ function start(
   const state: ReplicatedState = {
     tuning,
     founders: options.founders,
-    ...(options.host && { host: options.host }),
+    host: options.host,
     run: incarnation,
     startedAt: now.monotonic,
     cluster: self?.cluster ?? 0,
-    ...((tuning.hasMarks ?? options.host !== undefined) && { marks: firstMarks(member, incarnation, found) }),
+    marks: firstMarks(member, incarnation, found),
     heard: {},
     raft: restoreRaft(
       { group: groupId(1), self: member, voters: [] },
@@ -143,7 +143,6 @@ function start(
     reads: emptyOrderedMap(),
     lastRead: 0,
     forwarded: emptyOrderedMap(),
-    upgradeAt: 0,
     logBytes: 0,
     writing: undefined,
     receiving: undefined,
@@ -164,20 +163,6 @@ function start(
   applyCommitted(work);
   if (applied?.index === work.state.applied) checkReplay(work, applied.digest);
   return close(work, undefined, true);
-}
-
-/** A start runs the entries of release 0.5.0 again. With another result, it would undo what clients were told. @throws MissingCode */
-function checkReplay(work: Work, digest: number): void {
-  const replica = replicaOf(work);
-  if (digestOf(replica.contents) === digest) return;
-  if (!work.state.tuning.acceptsOtherState)
-    throw new MissingCode(
-      `this code of "${work.code.name}" makes another state of the stored commands than the node had. Keep the earlier code as \`previous\`, and raise \`version\`; ` +
-        'while you develop, delete the data folders. If the code has not changed, it is not pure: `wavetank sim` finds why, and WAVETANK_ACCEPT_OTHER_STATE=1 starts the node all the same',
-    );
-  work.state.storedApplied = 0;
-  work.state.replica = { ...replica, differsSince: 0 };
-  beginSnapshot(work, work.state.replica);
 }
 
 function open(
@@ -211,7 +196,7 @@ function open(
     answeredBytes: 0,
     limiter: {
       electionTimeoutMs: before.tuning.electionTimeoutMs,
-      leastLimitMs: before.host?.leastLimitMs ?? 0,
+      leastLimitMs: before.host.leastLimitMs,
       isLenient: before.replica?.service?.isLenient ?? true,
       stateBytes: before.replica === undefined ? 0 : bytesOf(before.replica.contents),
       supervisorOf,
@@ -262,25 +247,10 @@ function writeCompleted({ state, group }: Work, write: WriteNumber): void {
 
 function messageReceived(work: Work, message: Message): void {
   const { state, group } = work;
-  const { cluster, from, to, version, wall, applied, digest, heap, diskFullAtBytes, busyMs, body } = message;
+  const { cluster, from, to, busyMs, body } = message;
   if (message.isToPassOn === true) return passOn(work, message);
   if (isOutdated(work, message)) return post(work, from, { type: 'Identity' });
-  // A late message from before the sender joined must not hide that it has.
-  if (cluster !== 0 || state.heard[nodeOf(from)]?.from !== from || state.heard[nodeOf(from)]?.cluster === 0)
-    state.heard = {
-      ...state.heard,
-      [nodeOf(from)]: {
-        cluster,
-        from,
-        to,
-        version,
-        wall,
-        ...(heap && { heap }),
-        ...(diskFullAtBytes !== undefined && { diskFullAtBytes }),
-        ...(busyMs && { busyMs }),
-        at: work.now.monotonic,
-      },
-    };
+  noteSender(work, message);
   if (body.type === 'Identity') return;
   if (
     body.type === 'Identify' ||
@@ -292,11 +262,7 @@ function messageReceived(work: Work, message: Message): void {
   dropOlderCopy(work);
   noteMarks(work, message);
   if (busyMs !== undefined) excuseLinks(work, [from], busyMs);
-  // Under load the indexes seldom meet, and the entries carry this comparison (`replica.ts`).
-  if (from === group.raft.leader && applied === state.applied && state.replica !== undefined) {
-    const differsSince = digest === state.digest ? 0 : state.replica.differsSince || applied;
-    if (differsSince !== state.replica.differsSince) state.replica = { ...state.replica, differsSince };
-  }
+  if (from === group.raft.leader) compareWithLeader(work, message);
   if (body.type === 'OfferSnapshot') snapshotOffered(work, from, body);
   else if (body.type === 'WantPart') partWanted(work, from, body);
   else if (body.type === 'Part') partReceived(work, from, body);
@@ -304,6 +270,33 @@ function messageReceived(work: Work, message: Message): void {
   else if (body.type === 'Forward') serve(work, body.asker, body.request);
   else if (body.type === 'Answer') answerReceived(work, body.asker, body.answer);
   else receive(group, from, body);
+}
+
+function noteSender({ state, now }: Work, message: Message): void {
+  const { cluster, from, to, version, wall, heap, diskFullAtBytes, busyMs } = message;
+  // A late message from before the sender joined must not hide that it has.
+  if (cluster !== 0 || state.heard[nodeOf(from)]?.from !== from || state.heard[nodeOf(from)]?.cluster === 0)
+    state.heard = {
+      ...state.heard,
+      [nodeOf(from)]: {
+        cluster,
+        from,
+        to,
+        version,
+        wall,
+        heap,
+        ...(diskFullAtBytes !== undefined && { diskFullAtBytes }),
+        ...(busyMs && { busyMs }),
+        at: now.monotonic,
+      },
+    };
+}
+
+/** Under load the indexes seldom meet, and the entries carry this comparison (`results.ts`). */
+function compareWithLeader({ state }: Work, { applied, digest }: Message): void {
+  if (applied !== state.applied || state.replica === undefined) return;
+  const differsSince = digest === state.digest ? 0 : state.replica.differsSince || applied;
+  if (differsSince !== state.replica.differsSince) state.replica = { ...state.replica, differsSince };
 }
 
 function passOn({ state, node, effects }: Work, { isToPassOn: _, ...message }: Message): void {
@@ -320,7 +313,6 @@ function close(work: Work, before: ReplicatedState | undefined, hasTimerFired: b
   if (hasTimerFired && raft.role === 'leader') {
     applyCommitted(work);
     followRoster(work, replicaOf(work));
-    if (!usesResults(work)) proposeUpgrade(work, replicaOf(work));
   }
   closeReads(work.group);
   applyCommitted(work);
@@ -328,7 +320,7 @@ function close(work: Work, before: ReplicatedState | undefined, hasTimerFired: b
     checkShape(work.code, state.replica);
   answerReads(work);
   giveUpProposals(work);
-  if (raft.role === 'leader' && usesResults(work)) {
+  if (raft.role === 'leader') {
     proposeResults(work);
     serveWatches(work);
   }
@@ -375,7 +367,7 @@ function sendDurable(work: Work): void {
   const frames = new Map<NodeId, Message[]>();
   const unsent: Unsent[] = [];
   const busyMs = busyMsOf(work);
-  const diskFullAtBytes = state.host?.diskFullAtBytes;
+  const diskFullAtBytes = state.host.diskFullAtBytes;
   if (busyMs !== undefined) excuseLinks(work, membersOf(group.raft.config), busyMs);
   for (const each of [...state.unsent, ...work.outgoing]) {
     const { to, body, after } = each;
@@ -383,7 +375,6 @@ function sendDurable(work: Work): void {
     else if (nodeOf(to) !== work.node) {
       const via = body.type === 'Probe' ? undefined : detourTo(state.health, to);
       const frame = frames.get(nodeOf(via ?? to)) ?? [];
-      const marks = marksFor(work, to, body);
       frame.push({
         cluster: state.cluster,
         from: group.raft.self,
@@ -392,10 +383,10 @@ function sendDurable(work: Work): void {
         wall: now.wall,
         applied: state.applied,
         digest: state.digest,
-        ...(state.host && { heap: state.host.heap }),
+        heap: state.host.heap,
         ...(diskFullAtBytes !== undefined && hasFeature(work, 'fullDisks') && { diskFullAtBytes }),
         ...(busyMs && { busyMs }),
-        ...(marks && { marks }),
+        marks: marksFor(work, to, body),
         ...(via !== undefined && { isToPassOn: true }),
         body,
       });

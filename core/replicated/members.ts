@@ -7,7 +7,6 @@ import { hasHeardFrom, placeOf } from '../raft/progress.js';
 import { isLevel, reconfigure } from '../raft/reconfigure.js';
 import { newestOf } from '../raft/state.js';
 import { transferLeadership } from '../raft/transfer.js';
-import { hasFeature } from './leading.js';
 import type { Answer } from './protocol.js';
 import type { Replica } from './replica.js';
 import { nodeOf } from './roster.js';
@@ -46,12 +45,12 @@ export function followRoster(work: Work, { roster }: Replica): void {
 
 /**
  * Whether a majority of these voters has taken entries in this term. Raft counts every member as alive when a term begins. So a new
- * leader could leave the majority to a dead node, and the cluster would stop. Traces of release 0.6.0 lack this rule.
+ * leader could leave the majority to a dead node, and the cluster would stop.
  */
 function haveAnswered(work: Work, voters: readonly NodeId[]): boolean {
   const { self, peers } = work.group.raft;
   const answered = voters.filter((voter) => voter === self || (peers[placeOf(peers, voter)]?.match ?? 0) > 0);
-  return !hasFeature(work, 'nodeHealth') || 2 * answered.length > voters.length;
+  return 2 * answered.length > voters.length;
 }
 
 export function describeMembers(work: Work, { roster, rosterVersion }: Replica): Answer {

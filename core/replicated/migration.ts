@@ -5,20 +5,19 @@
  * 2. When that is committed, the leader runs `migrate`, and converts the timers and calls. Neither can change, so the result stays right in later terms.
  * 3. It proposes the changed rows in batches, which the replicas only keep. A new leader begins them again, with its own result.
  * 4. The last entry applies all batches, and changes the version.
- *
- * Before cluster version 8, timers and calls stay as they are. Afterwards a migration to the present version converts only them.
  */
 
-import { isInVersion } from '../versions/cluster-version.js';
-import { bytesOfAgenda } from './agenda.js';
+import { bytesOfAgenda, type Agenda } from './agenda.js';
 import { codeAfter, runMigration, type Code } from './code.js';
 import { convertAgenda, lastConverterOf } from './converting.js';
 import { allHaveOurCode, leadOf } from './leading.js';
+import { hasOldAgenda } from './migrations/old-agenda.js';
+import type { Patch } from './patch.js';
 import type { Refused } from './protocol.js';
 import type { Replica, Service } from './replica.js';
 import { stageOf, type MigrationStep } from './results.js';
 import { shapeOf } from './shape.js';
-import type { Migrated, Work } from './state.js';
+import type { Work } from './state.js';
 import { runLimited, tooSlow } from './time-limits.js';
 
 /** The steps for the next entry. @param tip the replica after the last entry of the log. */
@@ -26,7 +25,7 @@ export function nextMigrationSteps(work: Work, tip: Replica): readonly Migration
   const { state } = work;
   const { service } = tip;
   if (service === undefined) return [];
-  const next = codeAfter(work.code, tip.version) ?? (hasOldAgenda(work, tip) ? work.code : undefined);
+  const next = codeAfter(work.code, tip.version) ?? (hasOldAgenda(tip) ? work.code : undefined);
   if (service.migratesTo === null) {
     // These are of a large result that was given up.
     if (service.staged.rows.size > 0) return [{ type: 'Stage', isFirst: true, edits: [] }];
@@ -50,35 +49,26 @@ export function nextMigrationSteps(work: Work, tip: Replica): readonly Migration
   const result = migrateOnce(work, next, tip, service);
   if (result === undefined) return [];
   if (typeof result === 'string') return [{ type: 'AbortMigration', failure: { version, reason: result } }];
-  const { edits, convertsAgenda, ...patch } = result;
-  const convertedBy = convertsAgenda && lastConverterOf(next);
-  const conversion = { ...(convertsAgenda && { convertsAgenda }), ...(convertedBy && { convertedBy }) };
+  const { edits, ...patch } = result;
+  const convertedBy = lastConverterOf(next);
+  const conversion = { convertsAgenda: true as const, ...(convertedBy && { convertedBy }) };
   const stage = stageOf(edits, staged, state.tuning.partBytes);
   return staged + stage.edits.length < edits.length
     ? [stage]
     : [stage, { type: 'Switch', version, shape: shapeOf(next), patch, ...conversion }];
 }
 
-function mayConvert({ host }: Work['state']): boolean {
-  return host !== undefined && isInVersion(host.clusterVersion, 'convertedAgendas');
-}
-
-/** Whether an earlier migration may have left timers and calls as they were. */
-function hasOldAgenda({ state }: Work, { version, service }: Replica): boolean {
-  return mayConvert(state) && version > (service?.agenda.convertedTo ?? 1);
-}
-
 /** Runs the user's code. */
 function migrate(
   next: Code,
-  { contents, version, service }: Replica,
-  converts: boolean,
-): { readonly patch: Migrated } | Refused {
+  { contents, version }: Replica,
+  agenda: Agenda,
+): { readonly patch: Patch } | Refused {
   const ran = next.version === version ? { patch: { edits: [] } } : runMigration(next, contents, version);
-  if ('reason' in ran || !converts || service === undefined) return ran;
-  const edits = convertAgenda(next, service.agenda, version);
+  if ('reason' in ran) return ran;
+  const edits = convertAgenda(next, agenda, version);
   if ('reason' in edits) return edits;
-  return { patch: { ...ran.patch, edits: [...ran.patch.edits, ...edits], convertsAgenda: true } };
+  return { patch: { ...ran.patch, edits: [...ran.patch.edits, ...edits] } };
 }
 
 /** Undefined if another process must run it. */
@@ -86,8 +76,8 @@ function migrateOnce(
   { state, limiter }: Work,
   next: Code,
   tip: Replica,
-  { migrations }: Service,
-): Migrated | string | undefined {
+  { migrations, agenda }: Service,
+): Patch | string | undefined {
   if (state.migrated?.number === migrations) return state.migrated.result;
   const { items, declined } = runLimited<ReturnType<typeof migrate>>(
     limiter,
@@ -95,7 +85,7 @@ function migrateOnce(
     (last, _, enter) => {
       if (last !== undefined) return undefined;
       enter(`\`migrate\` of "${next.name}"`, () => [String(next.version)]);
-      return migrate(next, tip, mayConvert(state));
+      return migrate(next, tip, agenda);
     },
   );
   if (declined === 'untrusted') return undefined;

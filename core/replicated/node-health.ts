@@ -13,7 +13,6 @@ import type { NodeId } from '../machine/units.js';
 import { hasVote, isMember, membersOf } from '../raft/configuration.js';
 import { isLevel } from '../raft/reconfigure.js';
 import { transferLeadership } from '../raft/transfer.js';
-import { isInVersion } from '../versions/cluster-version.js';
 import { post, type Work } from './state.js';
 
 function optionsOf({ state: { tuning } }: Work): HealthOptions {
@@ -25,12 +24,7 @@ export function probeIfDue(work: Work): void {
   const { state, now } = work;
   const { host, health: known, lastWrite, durableWrite } = state;
   if (known !== undefined && now.monotonic < known.probeAt) return;
-  if (
-    state.tuning.healthyAfterMs === 0 ||
-    host === undefined ||
-    !isInVersion(host.clusterVersion, 'nodeHealth')
-  )
-    return;
+  if (state.tuning.healthyAfterMs === 0) return;
   const { config, self, uncommittedBytes } = work.group.raft;
   const others = membersOf(config)
     .filter((node) => node !== self)

@@ -12,7 +12,6 @@ import { isMember } from '../raft/configuration.js';
 import { becomeFollower } from '../raft/role.js';
 import { restoreRaft } from '../raft/state.js';
 import { openTurn } from '../raft/turn.js';
-import { isInVersion } from '../versions/cluster-version.js';
 import { isBehind, progressOf, type Mark, type Marks } from './marks.js';
 import { dropAll, NO_IMAGE, put, putSelf, type Restored } from './records.js';
 import { answerReads, giveUpProposals } from './requests.js';
@@ -35,11 +34,7 @@ export function firstMarks(
   };
 }
 
-/** Undefined while the cluster uses no marks. */
-export function marksFor({ state, group }: Work, to: NodeId, body: Body): readonly Mark[] | undefined {
-  const { marks, host } = state;
-  if (marks === undefined || (host !== undefined && !isInVersion(host.clusterVersion, 'folderMarks')))
-    return undefined;
+export function marksFor({ state: { marks }, group }: Work, to: NodeId, body: Body): readonly Mark[] {
   const isWanted = ({ member }: Mark): boolean =>
     member === to || (body.type === 'Heartbeat' && isMember(group.raft.config, member));
   return [marks.own, ...marks.others.filter(isWanted)];
@@ -48,8 +43,7 @@ export function marksFor({ state, group }: Work, to: NodeId, body: Body): readon
 /** Call it before any event of the turn is handled, because the former member must do nothing more. */
 export function checkOwnFolder(work: Work, { cluster, marks: seen }: Message): void {
   const { marks } = work.state;
-  if (marks !== undefined && seen?.some((known) => isBehind(marks.own, known)) === true)
-    becomeNewMember(work, cluster, marks.others);
+  if (seen.some((known) => isBehind(marks.own, known))) becomeNewMember(work, cluster, marks.others);
 }
 
 function becomeNewMember(work: Work, cluster: number, others: readonly Mark[]): void {
@@ -83,20 +77,19 @@ function becomeNewMember(work: Work, cluster: number, others: readonly Mark[]): 
 
 /** Call it when the cluster addresses the new member. Until then, `wavetank recover` may need the old records. */
 export function dropOlderCopy({ state, group, changes }: Work): void {
-  if (state.marks?.hasOlderCopy !== true) return;
+  if (!state.marks.hasOlderCopy) return;
   state.marks = { ...state.marks, hasOlderCopy: false };
   changes.push(putSelf(group.raft.self, state.cluster), ...dropAll(state));
 }
 
 /** Whether a message is of an older copy, or of an earlier start of its sender. */
 export function isOutdated({ state }: Work, { marks: seen }: Message): boolean {
-  const mark = seen?.[0];
-  return mark !== undefined && state.marks?.others.some((known) => isBehind(mark, known)) === true;
+  const mark = seen[0];
+  return mark !== undefined && state.marks.others.some((known) => isBehind(mark, known));
 }
 
 /** Keeps the marks of the members in Raft's configurations, and at most one more for each node. */
 export function noteMarks({ state, group, node, now }: Work, { marks: seen }: Message): void {
-  if (seen === undefined || state.marks === undefined) return;
   const { unsavedSince = now.monotonic } = state.marks;
   let { others } = state.marks;
   for (const mark of seen) {
@@ -113,7 +106,7 @@ export function noteMarks({ state, group, node, now }: Work, { marks: seen }: Me
 
 /** Call it when all other changes of the turn are known. */
 export function saveMarks({ state, group, changes, now }: Work, hasTimerFired: boolean): void {
-  if (state.marks === undefined || (changes.length === 0 && !hasTimerFired)) return;
+  if (changes.length === 0 && !hasTimerFired) return;
   const { own, unsynced, others, unsavedSince = Infinity } = state.marks;
   if (now.monotonic - unsavedSince >= state.tuning.heartbeatIntervalMs) {
     changes.push(put({ type: 'Marks', marks: others }));
@@ -127,8 +120,8 @@ export function saveMarks({ state, group, changes, now }: Work, hasTimerFired: b
 /** A mark shows only durable writes. Otherwise a crash would look like an older copy. */
 export function advanceOwnMark(state: Work['state']): void {
   const { marks, durableWrite } = state;
-  const last = marks?.unsynced.findLast(({ write }) => write <= durableWrite);
-  if (marks === undefined || last === undefined) return;
+  const last = marks.unsynced.findLast(({ write }) => write <= durableWrite);
+  if (last === undefined) return;
   const unsynced = marks.unsynced.filter(({ write }) => write > durableWrite);
   state.marks = { ...marks, own: { ...marks.own, reached: last.reached }, unsynced };
 }

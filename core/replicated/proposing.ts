@@ -248,7 +248,6 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
     safeBytes,
     fullDisk: fullDisk === 0 ? node : fullDisk,
     isHeapLimit: maxBytes < work.code.maxBytes,
-    hasOldAgenda: !hasFeature(work, 'mendedAgendas'),
     hasUserKeys: hasFeature(work, 'userKeys'),
     isForDebugger,
   };
@@ -286,18 +285,9 @@ function proposeLarge(work: Work, tip: Replica, large: LargeResult): void {
     changeLead(work, { large: undefined, staged: 0, hasBacklog: true });
 }
 
-/** Runs commands until the entry is full or the time is up. The rest is the backlog. */
+/** Proposes an entry of commands. What does not fit is the backlog. */
 function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOwn): void {
-  const { limiter, state } = work;
-  const {
-    queue,
-    queuedBytes,
-    isOwnFirst,
-    hasSlowCommand,
-    ownRefusal,
-    large: unfinished,
-    staged,
-  } = leadOf(work);
+  const { isOwnFirst, hasSlowCommand, ownRefusal, large: unfinished, staged } = leadOf(work);
   // Rule 3. With a count left in `staged`, the next large result would skip its first edits.
   assert(
     unfinished === undefined && staged === 0 && tip.service?.migratesTo === null,
@@ -305,9 +295,46 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
   );
   if (hasSlowCommand && !mayRunLong(work, 'slowCommand')) return;
   const decider = deciderOf(work, tip, clock);
+  const draft = runCommands(work, decider, tip, nextOwn);
+  // After a stop of the user's code, this process must run no more of it.
+  if (draft === 'untrusted') return refuseQueue(work, UNTRUSTED);
+  // The command has not failed: it gets a long turn, and further ones while a former leader still runs it.
+  if (draft === 'slow') return changeLead(work, { hasSlowCommand: true, hasBacklog: true });
   const { heading, index } = decider;
+  const decisions = fifoToArray(draft.decisions);
+  const large = largeResultOf(draft, heading, work.state.tuning);
+  if (
+    large === undefined &&
+    !append(work, heading, decisions, { index, replica: draft.replica, answers: fifoToArray(draft.answers) })
+  )
+    return;
+  const hasBacklog =
+    large !== undefined || fifoPeek(draft.queue) !== undefined || nextOwn(draft.replica) !== undefined;
+  const failed = decisions
+    .flatMap(({ ends, commands }) => (ends === undefined ? [] : commands))
+    .find(({ patch }) => patch === undefined);
+  changeLead(work, {
+    queue: draft.queue,
+    queuedBytes: draft.queuedBytes,
+    hasBacklog,
+    hasSlowCommand: false,
+    large,
+    isOwnFirst: hasBacklog && !isOwnFirst,
+    ownRefusal: failed === undefined ? ownRefusal : { outcome: failed.outcome },
+  });
+}
+
+/** Runs commands until the entry is full or the time is up. A text says why not even the first command has a result. */
+function runCommands(
+  work: Work,
+  decider: Decider,
+  tip: Replica,
+  nextOwn: NextOwn,
+): Draft | 'untrusted' | 'slow' {
+  const { limiter, state } = work;
+  const { queue, queuedBytes, isOwnFirst, hasSlowCommand } = leadOf(work);
   const first: Draft = {
-    replica: beginEntry(tip, heading),
+    replica: beginEntry(tip, decider.heading),
     queue,
     queuedBytes,
     open: undefined,
@@ -333,11 +360,8 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
   const { items, declined } = runLimited<Draft>(limiter, kind, (draft = first, _, enter) =>
     decideNext((supervised ??= { ...decider, enter }), draft),
   );
-  // `declined` says why not even the first command has a result. After a stop of the user's code, this process must run no more of it.
-  if (declined === 'untrusted') return refuseQueue(work, UNTRUSTED);
-  // The command has not failed: it gets a long turn, and further ones while a former leader still runs it.
-  if (declined === 'late' || declined === 'slow' || declined === 'elsewhere')
-    return changeLead(work, { hasSlowCommand: true, hasBacklog: true });
+  if (declined === 'untrusted') return declined;
+  if (declined === 'late' || declined === 'slow' || declined === 'elsewhere') return 'slow';
   // A command that has hung is refused in the entry, so that the queue moves on and a retry gets the same answer.
   const last =
     items.at(-1) ??
@@ -348,28 +372,7 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
       },
       first,
     );
-  const draft = closeRequest(decider, last ?? first);
-  const decisions = fifoToArray(draft.decisions);
-  const large = largeResultOf(draft, heading, state.tuning);
-  if (
-    large === undefined &&
-    !append(work, heading, decisions, { index, replica: draft.replica, answers: fifoToArray(draft.answers) })
-  )
-    return;
-  const hasBacklog =
-    large !== undefined || fifoPeek(draft.queue) !== undefined || nextOwn(draft.replica) !== undefined;
-  const failed = decisions
-    .flatMap(({ ends, commands }) => (ends === undefined ? [] : commands))
-    .find(({ patch }) => patch === undefined);
-  changeLead(work, {
-    queue: draft.queue,
-    queuedBytes: draft.queuedBytes,
-    hasBacklog,
-    hasSlowCommand: false,
-    large,
-    isOwnFirst: hasBacklog && !isOwnFirst,
-    ownRefusal: failed === undefined ? ownRefusal : { outcome: failed.outcome },
-  });
+  return closeRequest(decider, last ?? first);
 }
 
 /** False if Raft takes no entry now. The results are then dropped. */

@@ -57,7 +57,7 @@ export type Request =
   | (ClientRequest & { readonly caller?: Caller })
   | { readonly attempt: AttemptReport }
   | { readonly change: RosterChange }
-  /** `transferTo` also asks the leader to hand over to that node. Release 0.5.0 ignores it. */
+  /** `transferTo` also asks the leader to hand over to that node. */
   | { readonly members: true; readonly transferTo?: number }
   | { readonly handOver: true }
   | { readonly mend: Mend }

@@ -5,18 +5,15 @@
  */
 
 import { limitOf } from './internal-limits.js';
-import { hasFeature, respond } from './leading.js';
+import { respond } from './leading.js';
 import type { Asker } from './protocol.js';
 import type { Work } from './state.js';
 
 const PART_OF_HEAP = 1 / 32;
 
-/** The last answer may exceed it. Before cluster version 8 there is no limit, because traces of release 0.6.0 need that. */
-export function answerBytesOfTurn(work: Work): number {
-  const { host, tuning } = work.state;
-  return host !== undefined && hasFeature(work, 'selectiveWatches')
-    ? Math.min(PART_OF_HEAP * host.heap.limitBytes, limitOf(tuning, 'answerBytesPerTurn'))
-    : Infinity;
+/** The last answer may exceed it. */
+export function answerBytesOfTurn({ state: { host, tuning } }: Work): number {
+  return Math.min(PART_OF_HEAP * host.heap.limitBytes, limitOf(tuning, 'answerBytesPerTurn'));
 }
 
 function isShort({ state }: Work, answer: string): boolean {

@@ -5,15 +5,7 @@ import { ELSEWHERE, FATAL, UNTRUSTED, type Declined } from '../machine/supervisi
 import { codeAt, runRead } from './code.js';
 import { limitOf } from './internal-limits.js';
 import type { OpenRead } from './lead.js';
-import {
-  changeLead,
-  hasFeature,
-  leadOf,
-  replicaOf,
-  respond,
-  usesResults,
-  wallOfMajority,
-} from './leading.js';
+import { changeLead, leadOf, replicaOf, respond, wallOfMajority } from './leading.js';
 import { mayRunLong } from './long-turns.js';
 import { refused, retry, type Answer, type Request } from './protocol.js';
 import { answerBytesOfTurn, answerRead, hasRoomFor } from './read-answers.js';
@@ -36,7 +28,7 @@ export function serveReads(
   const turnAway = (reads: readonly OpenRead[]): void => {
     for (const { asker } of reads) respond(work, asker, NO_TIME);
   };
-  if (!leadsResults(work)) return turnAway(serveWithin(work, 'slowReads', ready, answerOwn));
+  if (!leads(work)) return turnAway(serveWithin(work, 'slowReads', ready, answerOwn));
   const left = serveWithin(work, 'reads', ready, answerOwn);
   if (left.length > 0) {
     const all = [...leadOf(work).slowReads, ...left];
@@ -51,8 +43,8 @@ export function serveReads(
   changeLead(work, { slowReads: serveWithin(work, 'slowReads', slowReads, answerOwn) });
 }
 
-function leadsResults(work: Work): boolean {
-  return work.group.raft.role === 'leader' && usesResults(work);
+function leads(work: Work): boolean {
+  return work.group.raft.role === 'leader';
 }
 
 /** Returns the reads for which no time or memory was left. */
@@ -67,7 +59,7 @@ function serveWithin(
   const all = reads.map((open) => {
     const request = readValue(open.request) as Request;
     const key = 'read' in request ? writeValue([request.read, request.input]) : '';
-    const seen = 'read' in request && leadsResults(work) ? request.seen : undefined;
+    const seen = 'read' in request && leads(work) ? request.seen : undefined;
     return { open, request, key, seen, isKnown: seen !== undefined && isKnownUnchanged(work, key, seen) };
   });
   const hung = work.state.lead?.hungReads.filter(({ until }) => work.now.monotonic < until) ?? [];
@@ -80,7 +72,7 @@ function serveWithin(
   if (declined === 'hung' && keys[0] !== undefined) {
     const forMs = limitMsOf(work.limiter, kind) + HUNG_FOR * work.state.tuning.electionTimeoutMs;
     hung.push({ tag: tagOf(keys[0]), until: work.now.monotonic + forMs });
-    if (leadsResults(work)) changeLead(work, { hungReads: hung });
+    if (leads(work)) changeLead(work, { hungReads: hung });
   }
   const left: OpenRead[] = [];
   for (const { open, request, key, seen, isKnown } of all) {
@@ -131,8 +123,7 @@ function readAll(
           return now;
         },
       };
-      const used =
-        watched.has(key) && hasFeature(work, 'selectiveWatches') ? collectUses(work.state.tuning) : undefined;
+      const used = watched.has(key) ? collectUses(work.state.tuning) : undefined;
       const answer = runRead(code, contents, name, input, context, work.isForDebugger, used);
       return [key, { answer, readsTime, ...(used && { uses: used.uses() }) }, bytes + answer.length];
     },

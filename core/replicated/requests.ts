@@ -10,31 +10,22 @@ import { entryAt } from '../raft/log.js';
 import type { Entry } from '../raft/messages.js';
 import { busyUntil } from '../raft/pause.js';
 import { requestRead } from '../raft/read-index.js';
-import { propose, type Proposal } from '../raft/replication.js';
+import { propose } from '../raft/replication.js';
 import { attemptEnded } from './calls.js';
-import { codeAfter } from './code.js';
 import { whyNoLeader } from './founding.js';
 import { withReport } from './host-facts.js';
 import type { OpenRead } from './lead.js';
-import {
-  allHaveOurCode,
-  endFormerLead,
-  hasFeature,
-  replicaOf,
-  respond,
-  usesResults,
-  wallOfMajority,
-} from './leading.js';
+import { endFormerLead, replicaOf, respond, wallOfMajority } from './leading.js';
 import { codeOfUnsendable, encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
 import { expectSilence } from './long-turns.js';
 import { describeMembers, handOver, handOverTo } from './members.js';
 import { mend } from './mending.js';
+import { encodeChange } from './proposals.js';
 import { enqueue } from './proposing.js';
 import { refused, retry, type Answer, type Asker, type Request } from './protocol.js';
 import { serveReads } from './reads.js';
-import { encodeAnswer, encodePayload, mayUpgrade, type Replica, type Result } from './replica.js';
+import { encodeAnswer, type Result } from './replica.js';
 import { applyEntry } from './results.js';
-import { roomOf } from './room.js';
 import { post, type Work } from './state.js';
 import { limitMsOf } from './time-limits.js';
 import { longWaitMsOf } from './watches.js';
@@ -49,8 +40,7 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   const { self, leader } = work.group.raft;
   const reply = (answer: Answer): void => void work.effects.push({ type: 'Reply', token, answer });
   if ('host' in request) {
-    const facts = present(state.host, () => 'the host reports, but gave no facts at the start');
-    state.host = withReport(facts, request.host, state.replica);
+    state.host = withReport(state.host, request.host, state.replica);
     if (request.host.busy !== undefined) expectSilence(work, request.host.busy);
     return reply({ type: 'Done' });
   }
@@ -58,11 +48,6 @@ export function requestReceived(work: Work, token: number, request: Request): vo
     if (leader === self) attemptEnded(work, request.attempt);
     return reply({ type: 'Done' });
   }
-  if ('seen' in request && !usesResults(work))
-    return reply(retry('a watch needs a finalized upgrade: run `wavetank upgrade finalize`'));
-  // A leader of release 0.6.0 would propose it as a command.
-  if ('mend' in request && !hasFeature(work, 'mendedAgendas'))
-    return reply(refused('invalidInput', 'this needs a finalized upgrade: run `wavetank upgrade finalize`'));
   if ('handOver' in request) return reply(handOver(work) ? retry('this node still leads') : { type: 'Done' });
   const isStale = 'read' in request && request.stale === true;
   const trouble = isStale ? whyNoOwnState(work) : leader === NO_NODE ? whyNoLeader(state) : undefined;
@@ -79,14 +64,12 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   } catch (error) {
     return reply(refused(codeOfUnsendable(error), (error as Error).message));
   }
-  // The caller does not count for the limit. A key needs its user also if only the leader knows that the upgrade is finalized.
-  if (caller !== undefined && (usesResults(work) || 'idempotencyKey' in request))
-    text = `${text.slice(0, -1)},"caller":${writeValue(caller)}}`;
+  // The caller does not count for the limit.
+  if (caller !== undefined) text = `${text.slice(0, -1)},"caller":${writeValue(caller)}}`;
   const asker = { member: self, run: state.run, token };
   if (isStale) return void work.staleReads.push({ asker, request: text });
   if (leader === self) return serve(work, asker, text, request);
-  const waitMs = hasFeature(work, 'selectiveWatches') ? longWaitMsOf(request) : 0;
-  state.forwarded = mapSet(state.forwarded, String(token), work.now.monotonic + waitMs);
+  state.forwarded = mapSet(state.forwarded, String(token), work.now.monotonic + longWaitMsOf(request));
   post(work, leader, { type: 'Forward', asker, request: text });
 }
 
@@ -112,30 +95,10 @@ export function serve(
     state.reads = mapSet(state.reads, String(state.lastRead), { asker, request: text });
     return requestRead(group, state.lastRead);
   }
-  if (('command' in request || 'commands' in request) && usesResults(work))
-    return enqueue(work, asker, request, text.length);
-  const proposal = proposeStamped(work, text);
+  if ('command' in request || 'commands' in request) return enqueue(work, asker, request, text.length);
+  const proposal = propose(group, encodeChange(wallOfMajority(work), replicaOf(work), text));
   if (proposal.type === 'Refused') respond(work, asker, encodeAnswer(retry(proposal.why)));
   else state.proposed = fifoPush(state.proposed, { index: proposal.index, term: proposal.term, asker });
-}
-
-function proposeStamped(work: Work, text: string): Proposal {
-  const { state, group, now, code } = work;
-  const { maxBytes, maxSessionBytes } = roomOf(code, state, now.monotonic);
-  return propose(
-    group,
-    encodePayload([wallOfMajority(work), maxBytes, maxSessionBytes, replicaOf(work).check], text),
-  );
-}
-
-/** Changes the version as release 0.5.0 does. `migration.ts` does it once the upgrade is finalized. */
-export function proposeUpgrade(work: Work, replica: Replica): void {
-  const { state, code } = work;
-  const next = codeAfter(code, replica.version);
-  if (next === undefined || !mayUpgrade(replica, next.version) || state.applied < state.upgradeAt) return;
-  if (!allHaveOurCode(work, replica)) return;
-  const proposal = proposeStamped(work, JSON.stringify({ upgrade: next.version }));
-  if (proposal.type === 'Accepted') state.upgradeAt = proposal.index;
 }
 
 export function applyCommitted(work: Work): void {
@@ -221,7 +184,6 @@ export function giveUpProposals(work: Work): void {
   const { state } = work;
   const { role, term } = work.group.raft;
   endFormerLead(work);
-  if (role !== 'leader') state.upgradeAt = 0;
   for (
     let open = fifoPeek(state.proposed);
     open !== undefined && (role !== 'leader' || open.term !== term);

@@ -12,8 +12,9 @@ import { codeAt, runCommand, runMigration } from './code.js';
 import { digestOf, type Contents } from './contents.js';
 import { withConverted } from './converting.js';
 import { bytesOfEdit, patched, type Edit, type Patch } from './patch.js';
+import { applyProposal } from './proposals.js';
 import type { Session } from './protocol.js';
-import { applyProposal, type Applier, type Replica, type Result, type Service } from './replica.js';
+import type { Applier, Replica, Result, Service } from './replica.js';
 import { lastRequestOf, remember } from './sessions.js';
 import type { Shape } from '../machine/shape.js';
 import { EMPTY_TABLE, rowsOf, withRow, type Table } from './table.js';
@@ -75,7 +76,7 @@ export type MigrationStep =
       readonly version: number;
       readonly shape: Shape;
       readonly patch: Omit<Patch, 'edits'>;
-      /** The batches also have the converted timers and calls. The version may then be the present one. */
+      /** The batches also have the converted timers and calls. The version may then be the present one. Release 0.6.0 did not write it. */
       readonly convertsAgenda?: true;
       /** See `Agenda`. */
       readonly convertedBy?: number;

@@ -57,11 +57,11 @@ export function roomOf({ maxBytes }: Code, state: Known, now: number): Room {
     room.maxSessionBytes = Math.min(room.maxSessionBytes, keptBytes);
     room.maxKeyBytes = Math.min(room.maxKeyBytes, Math.floor(KEY_SHARE * limitBytes));
   };
-  if (state.host !== undefined) fit(state.host.heap, true);
-  fitDisk(0, state.host?.diskFullAtBytes);
+  fit(state.host.heap, true);
+  fitDisk(0, state.host.diskFullAtBytes);
   for (const { node } of state.replica?.roster ?? []) {
     const heard = state.heard[node];
-    if (heard?.heap === undefined) continue;
+    if (heard === undefined) continue;
     const isRecent = now - heard.at < FULL_FOR * state.tuning.electionTimeoutMs;
     fit(heard.heap, isRecent);
     if (isRecent) fitDisk(node, heard.diskFullAtBytes);

@@ -34,7 +34,7 @@ function isDue({ state, group }: Work, replica: Replica): boolean {
   if (last.service === undefined && replica.service !== undefined) return true;
   const { snapshotAfterBytes } = state.tuning;
   const bytes = bytesOfParts(replica);
-  if (state.host?.heap.fullAtBytes === undefined)
+  if (state.host.heap.fullAtBytes === undefined)
     return state.logBytes >= Math.max(snapshotAfterBytes, bytes / 2);
   // Refused commands fill the log too, and removed data stays in the heap as a part of the last snapshot.
   const removedBytes = Math.max(0, bytesOf(last.contents) - bytesOf(replica.contents));

@@ -34,8 +34,6 @@ export interface Tuning extends RaftOptions, Partial<InternalLimits> {
   readonly snapshotAfterBytes: number;
   readonly keepEntries: number;
   readonly partBytes: number;
-  /** A simulated node notices an older copy of its folder. The scenarios of release 0.5.0 lack it. */
-  readonly hasMarks?: boolean;
   /** As the store's setting, with its default. */
   readonly healthyAfterMs?: number;
   readonly maxSessionBytes: number;
@@ -73,14 +71,14 @@ export interface Message {
   /** The sender's applied index, and the digest of its state there. */
   readonly applied: number;
   readonly digest: number;
-  /** Of the sender, on a real host. Release 0.5.0 ignores it, and sends none. */
-  readonly heap?: Heap;
+  /** Of the sender. */
+  readonly heap: Heap;
   /** Of the sender's `HostFacts`, from cluster version 9 on. */
   readonly diskFullAtBytes?: number;
   /** The leader may be silent for this long (`long-turns.ts`). */
   readonly busyMs?: number;
   /** The sender's mark comes first. */
-  readonly marks?: readonly Mark[];
+  readonly marks: readonly Mark[];
   /** The receiver is a third node, which passes the message on (`health/detours.ts`). */
   readonly isToPassOn?: true;
   readonly body: Body;
@@ -123,16 +121,14 @@ export interface ReplicatedState {
   /** These two are in the state, so that a recording replays without the node's flags. */
   readonly tuning: Tuning;
   readonly founders: readonly RosterMember[];
-  /** Absent in the simulator, and in a recording of release 0.5.0. */
-  readonly host?: HostFacts;
+  readonly host: HostFacts;
   readonly run: string;
   readonly startedAt: MonotonicMs;
   /** The member id of the cluster's creator; 0 until the folder belongs to a cluster. */
   readonly cluster: number;
-  /** Absent in the scenarios and recordings of release 0.5.0. */
-  readonly marks?: Marks;
+  readonly marks: Marks;
   readonly heard: Readonly<Record<number, Heard>>;
-  /** Absent until the cluster version has `nodeHealth`, and on a node without peers. */
+  /** Absent until the first round of probes, and on a node without peers. */
   readonly health?: Health | undefined;
   readonly raft: RaftState<Replica>;
   /** Undefined until the first snapshot arrives. */
@@ -141,18 +137,17 @@ export interface ReplicatedState {
   /** Of the contents. A recording compares the top fields after each turn. */
   readonly digest: number;
 
+  /** The changes of the roster that wait for their commit. */
   readonly proposed: Fifo<{ readonly index: number; readonly term: Term; readonly asker: Asker }>;
   readonly reads: OrderedMap<{ readonly asker: Asker; readonly request: string }>;
   readonly lastRead: number;
   /** By token: when the request went to the leader. A watch adds its wait. */
   readonly forwarded: OrderedMap<number>;
-  /** The index of the last upgrade that this node has proposed. */
-  readonly upgradeAt: number;
-  /** Only on a leader whose entries hold results. */
+  /** Only on a leader. */
   readonly lead?: Lead | undefined;
-  /** What `migrate` gave on this node, or why it failed. It outlasts the term, because a long `migrate` costs the leadership. */
+  /** The changes that a migration gave on this node, with those of the timers and calls, or why it failed. It outlasts the term, because a long `migrate` costs the leadership. */
   readonly migrated?:
-    { readonly number: number; readonly version: number; readonly result: Migrated | string } | undefined;
+    { readonly number: number; readonly version: number; readonly result: Patch | string } | undefined;
 
   /** The size of the entries that were applied since the last snapshot began. */
   readonly logBytes: number;
@@ -180,12 +175,6 @@ export interface Unsent {
 }
 
 export type Effect = HostEffect<Message, Answer, Stored>;
-
-/** The changes of a migration. */
-export interface Migrated extends Patch {
-  /** The edits include those of the timers and calls. */
-  readonly convertsAgenda?: true;
-}
 
 /** One step in progress. Raft's state is in `group`. */
 export interface Work extends Applier {

@@ -104,6 +104,5 @@ export function limitMsOf(limiter: Limiter, kind: Limited): number {
 
 export function tooSlow(limiter: Limiter, kind: Limited): Refused {
   const reason = `it did not return within ${limitMsOf(limiter, kind)} ms: look for an endless loop, do less at once, or raise electionTimeoutMs, from which this limit follows`;
-  // A recording of release 0.6.0 has the shorter text, and no such minimum.
-  return refused('handlerFailed', limiter.leastLimitMs === 0 ? reason : `${reason}. ${HUNG}`);
+  return refused('handlerFailed', `${reason}. ${HUNG}`);
 }

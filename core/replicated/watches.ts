@@ -2,17 +2,16 @@
  * The watches of a leader. A watch is a read that waits until its answer has another tag. The tag is a digest of the answer, so a
  * client can go on at any leader.
  *
- * A watch with `uses` has the right tag for `watched.basis`, unless it is marked as stale. So the marks are brought up to date before
+ * A watch has the right tag for `watched.basis`, unless it is marked as stale. So the marks are brought up to date before
  * a watch is added or trusted. Otherwise a value could change and change back around the read, and no comparison would show it.
- * Before cluster version 8 a watch has no `uses`, and is stale after any entry. Traces of release 0.6.0 need that.
  */
 
 import { mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
 import { finish, mixText } from '../data/digest.js';
-import { assert } from '../machine/assert.js';
+import { assert, present } from '../machine/assert.js';
 import { limitOf } from './internal-limits.js';
 import type { Watch } from './lead.js';
-import { changeLead, hasFeature, leadOf, replicaOf, respond } from './leading.js';
+import { changeLead, leadOf, replicaOf, respond } from './leading.js';
 import { MAX_WATCH_WAIT_MS } from './limits.js';
 import type { Asker, ReadRequest } from './protocol.js';
 import { answerRead, hasRoomFor } from './read-answers.js';
@@ -23,6 +22,7 @@ import { changesBetween, isConcerned, type Use } from './uses.js';
 export interface Reading {
   readonly answer: string;
   readonly readsTime: boolean;
+  /** Only for a read that is watched. */
   readonly uses?: readonly Use[];
   /** Of the answer, once a watch has needed it. All watchers of a read share it. */
   tag?: string;
@@ -62,7 +62,7 @@ export function longWaitMsOf(request: object): number {
 
 /** Whether the read is known to give the answer that the client has seen. */
 export function isKnownUnchanged(work: Work, key: string, seen: string): boolean {
-  if (mapGet(leadOf(work).watches, key)?.uses === undefined) return false;
+  if (mapGet(leadOf(work).watches, key) === undefined) return false;
   markStale(work);
   const watch = mapGet(leadOf(work).watches, key);
   return watch?.tag === seen && watch.isStale !== true && !watch.readsTime;
@@ -79,9 +79,9 @@ export function beginWatch(
   const answer = reading === undefined ? UNCHANGED : answerAtOnce(reading, request.seen);
   // Beyond the limit, clients poll.
   const waits = answer === UNCHANGED && leadOf(work).watchers < limitOf(work.state.tuning, 'watches');
-  if (reading?.uses !== undefined) markStale(work);
+  if (reading !== undefined) markStale(work);
   if (!waits) {
-    if (reading?.uses !== undefined) setWatch(work, key, withReading(work, key, reading));
+    if (reading !== undefined) setWatch(work, key, withReading(work, key, reading));
     return answerRead(work, asker, answer);
   }
   const watch = reading === undefined ? mapGet(leadOf(work).watches, key) : withReading(work, key, reading);
@@ -90,11 +90,10 @@ export function beginWatch(
   setWatch(work, key, { ...watch, waiting: [...watch.waiting, { asker, until }] });
   const { watched } = leadOf(work);
   const { heartbeatIntervalMs } = work.state.tuning;
-  const needsTime = watch.uses !== undefined && watch.readsTime;
   const dueAt = Math.min(
     watched.dueAt,
     until,
-    needsTime ? work.now.monotonic + heartbeatIntervalMs : Infinity,
+    watch.readsTime ? work.now.monotonic + heartbeatIntervalMs : Infinity,
   );
   changeLead(work, { watched: { ...watched, dueAt } });
 }
@@ -102,7 +101,7 @@ export function beginWatch(
 function endOfWait(work: Work, request: ReadRequest): number {
   const { electionTimeoutMs } = work.state.tuning;
   const usualMs = Math.min(request.waitMs ?? Infinity, USUAL_WAIT * electionTimeoutMs);
-  const longMs = hasFeature(work, 'selectiveWatches') ? longWaitMsOf(request) : 0;
+  const longMs = longWaitMsOf(request);
   const end = work.now.monotonic + Math.max(usualMs, longMs);
   // Long waits end in groups, so that they share a turn, and the heartbeats that confirm their next reads.
   return longMs > usualMs ? end - (end % electionTimeoutMs) : end;
@@ -118,18 +117,18 @@ function withReading(work: Work, key: string, reading: Reading): Watch {
     answerRead(work, asker, hasRoomFor(work, answer) ? tagged(answer, tag) : UNCHANGED);
   return {
     tag,
-    index: work.state.applied,
     readsTime,
     waiting: seen === tag ? waiting : [],
-    // A refusal has no tag that a client could have seen.
-    ...(uses && answer.startsWith(DONE) && { uses }),
+    uses: present(uses, () => 'a watched read has run without collecting its uses'),
+    // A refusal has no tag that a client could have seen, so its watch is not kept.
+    ...(!answer.startsWith(DONE) && { isStale: true }),
   };
 }
 
 /** A watch for which nobody waits is kept for a while, if that spares its read when the client asks again. */
 function setWatch(work: Work, key: string, { keptUntil: _, ...watch }: Watch): void {
   const { watches, watchers } = leadOf(work);
-  const isOfUse = watch.uses !== undefined && watch.isStale !== true && !watch.readsTime;
+  const isOfUse = watch.isStale !== true && !watch.readsTime;
   const keptUntil = work.now.monotonic + KEPT_FOR * work.state.tuning.electionTimeoutMs;
   const idle =
     isOfUse && watches.size <= limitOf(work.state.tuning, 'watches') ? { ...watch, keptUntil } : undefined;
@@ -148,7 +147,7 @@ function markStale(work: Work): void {
   if (basis !== undefined && (basis.contents !== contents || basis.version !== version)) {
     const changes = basis.version === version ? changesBetween(basis.contents, contents) : 'all';
     mapForEach(watches, (key, watch) => {
-      if (watch.uses !== undefined && watch.isStale !== true && isConcerned(watch.uses, changes))
+      if (watch.isStale !== true && isConcerned(watch.uses, changes))
         setWatch(work, key, { ...watch, isStale: true });
     });
   }
@@ -175,20 +174,16 @@ export function checkWatches(
     if (hasNews && nextRunAt < watched.dueAt) changeLead(work, { watched: { ...watched, dueAt: nextRunAt } });
     return;
   }
-  const isSelective = watched.basis !== undefined;
-  if (isSelective && mayRun) markStale(work);
+  if (mayRun) markStale(work);
   const { watches } = leadOf(work);
-  const isStale = (watch: Watch): boolean =>
-    mayRun &&
-    (watch.readsTime || (watch.uses === undefined ? watch.index < applied : watch.isStale === true));
+  const isStale = (watch: Watch): boolean => mayRun && (watch.readsTime || watch.isStale === true);
   const stale: string[] = [];
-  let needsHeartbeat = !isSelective || (hasNews && !mayRun);
+  let needsHeartbeat = hasNews && !mayRun;
   mapForEach(watches, (key, watch) => {
     if (isStale(watch)) stale.push(key);
     needsHeartbeat ||= watch.readsTime;
   });
   const readings = readAll(stale);
-  if (!isSelective && [...readings.values()].some(({ uses }) => uses !== undefined)) markStale(work);
   const patienceMs = needsHeartbeat ? tuning.heartbeatIntervalMs : KEPT_FOR * tuning.electionTimeoutMs;
   let dueAt = (mayRun ? now : watched.at) + patienceMs;
   mapForEach(watches, (key, watch) => {
@@ -197,7 +192,7 @@ export function checkWatches(
       advanceWatch(work, key, watch, isStale(watch) ? (readings.get(key) ?? null) : undefined),
     );
   });
-  const hasWorked = stale.length > 0 || (isSelective && mayRun && hasNews);
+  const hasWorked = stale.length > 0 || (mayRun && hasNews);
   const times = { at: hasWorked ? now : watched.at, index: mayRun ? applied : watched.index, dueAt };
   changeLead(work, { watched: { ...leadOf(work).watched, ...times } });
 }

@@ -167,6 +167,6 @@ async function transfer(node: AskedNode, wanted: number): Promise<Transferred> {
   }
   return {
     outcome: 'Unknown',
-    reason: `node ${target.node} does not lead yet: see its log. A leader of release 0.5.0 hands over only when it is stopped`,
+    reason: `node ${target.node} does not lead yet: see its log`,
   };
 }

@@ -110,7 +110,7 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
         leader === NO_NODE ? 'knows no leader' : `node ${nodeOf(leader)} leads`,
       );
     said.leader = leader;
-    if (state.marks?.hasOlderCopy === true) report('warn', 'older-copy', whyNoLeader(state));
+    if (state.marks.hasOlderCopy) report('warn', 'older-copy', whyNoLeader(state));
     if (leftOutAt > 0)
       report('warn', 'removed', 'this node was removed from the cluster: stop it, or add it again');
     if (replica === undefined) return;
@@ -199,7 +199,7 @@ function reportProblems(code: Code, state: ReplicatedState, report: Report): voi
     report(
       'error',
       'upgrade-failed',
-      `the migration to version ${failedUpgrade.version} has failed, so version ${replica.version} goes on: ${failedUpgrade.reason}. Correct it, and ${replica.service === undefined ? `give it version ${version + 1}` : 'restart the nodes'}`,
+      `the migration to version ${failedUpgrade.version} has failed, so version ${replica.version} goes on: ${failedUpgrade.reason}. Correct it, and restart the nodes`,
     );
   const foreign = Object.values(heard).find((each) => each.cluster !== 0 && each.cluster !== cluster);
   if (foreign !== undefined)

@@ -34,7 +34,7 @@ export function createRequests(
   { settings, workload, calm }: Scenario<Settings>,
   oracle: Oracle,
 ): (client: ClientContext<Settings, unknown, Answer>) => Request {
-  const { script, maxBatch, isLong = false, isCrowded = false, resultsAtMs } = settings;
+  const { script, maxBatch, isLong = false, isCrowded = false } = settings;
   /** The first client stays one version behind. Its generator gets the last state of its own version. */
   let old = oracle.latest;
   /** If the run begins before `previous`, the second of three clients stays at that version. */
@@ -85,9 +85,7 @@ export function createRequests(
         return below(2, SALT.first) === 0 ? { ...request, seen: '' } : { ...watching(request), waitMs: 1 };
       if (settings.hasStaleReads === true && below(4, SALT.stale) === 0) return { ...request, stale: true };
       // A watch waits on purpose, so the laws of a lasting condition would take it for a slow answer.
-      return resultsAtMs === 0 && calm.lasting === undefined && below(2, SALT.watch) === 0
-        ? watching(request)
-        : request;
+      return calm.lasting === undefined && below(2, SALT.watch) === 0 ? watching(request) : request;
     }
     const count = 1 + below(maxBatch, SALT.count);
     const draw = (i: number, many: number): readonly unknown[] =>
@@ -101,7 +99,7 @@ export function createRequests(
           ),
         )
       : Array.from({ length: count }, (_, i) => draw(i, 1)[0]);
-    const caller = resultsAtMs === undefined ? undefined : drawCaller(point.code, below(SEEDS, SALT.caller));
+    const caller = drawCaller(point.code, below(SEEDS, SALT.caller));
     return { commands, session, version, ...(caller && { caller }) };
   };
 }

@@ -90,7 +90,7 @@ export function defineReplicated<
 const CROWDED_ONE_OF = 20;
 
 /** @param checksNode whether Wavetank's own part of each step is checked for purity and for its encoding too. Some runs
- * then begin with the entries of release 0.5.0, in which timers and effects do not work. */
+ * then begin with a pending upgrade of Wavetank. */
 export function replicatedSystem(code: TestedCode, checksNode: boolean): ReplicatedSystem {
   const { definition } = code;
   const earlier = earlierVersions(code).length;
@@ -158,7 +158,8 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     abstraction: replicatedAbstraction(code),
     deployment: {
       ...base.deployment,
-      machine: (node, nodes) => createReplicatedMachine({ code, node, founders: foundersOf(node, nodes) }),
+      machine: (node, nodes) =>
+        createReplicatedMachine({ code, node, founders: foundersOf(node, nodes), host: HOST }),
     },
   };
   return system;
@@ -172,16 +173,8 @@ function foundersOf(node: number, nodes: number): ReplicatedState['founders'] {
   return Array.from({ length: node <= nodes ? nodes : 0 }, (_, i) => simulatedMember(i + 1));
 }
 
-const HEAP: HostFacts['heap'] = { limitBytes: 1 << 30 };
-
-/** @param ms since the start of the run. */
-function clusterVersionAt(
-  { resultsAtMs = 0, finalizedAtMs = Infinity }: Settings,
-  ms: number,
-): ClusterVersion {
-  if (ms < resultsAtMs && resultsAtMs > 0) return 6;
-  return ms < finalizedAtMs && finalizedAtMs > 0 ? 7 : CLUSTER_VERSION;
-}
+const HOST: HostFacts = { clusterVersion: CLUSTER_VERSION, heap: { limitBytes: 1 << 30 }, leastLimitMs: 0 };
+const PENDING_HOST: HostFacts = { ...HOST, clusterVersion: (CLUSTER_VERSION - 1) as ClusterVersion };
 
 /** One turn in this many runs out of time after its first command. */
 const SHORT_TURNS = 8;
@@ -197,7 +190,7 @@ function simulatedNode(
   { node, nodes, settings }: { readonly node: number; readonly nodes: number; readonly settings: Settings },
   checksNode: boolean,
 ): ReplicatedMachine {
-  const { script, timeScale, resultsAtMs } = settings;
+  const { script, timeScale, pendingForMs = 0 } = settings;
   const machine = createReplicatedMachine({
     code: withoutClocks(code),
     node,
@@ -205,7 +198,7 @@ function simulatedNode(
     tuning: settings.tuning,
     isObserved: true,
     timeScale: timerScaleOf(settings),
-    ...(resultsAtMs !== undefined && { host: { clusterVersion: clusterVersionAt(settings, 0), heap: HEAP } }),
+    host: pendingForMs > 0 ? PENDING_HOST : HOST,
   });
   const scaled = ({ monotonic, wall }: Clocks, request?: Request): Clocks => {
     const scripted = script?.[request !== undefined && 'session' in request ? request.session.number - 1 : 0];
@@ -220,11 +213,11 @@ function simulatedNode(
       const own: typeof turn & Interrupted = {
         ...turn,
         now: next === undefined ? now : { ...now, wall: wallMs(next) },
-        interruptions: interruptionsOf(turn.entropy, checksNode && script === undefined && resultsAtMs === 0),
+        interruptions: interruptionsOf(turn.entropy, checksNode && script === undefined),
       };
-      const clusterVersion = clusterVersionAt(settings, turn.now.wall - EPOCH_MS);
-      const finalizes = clusterVersion > (state.host?.clusterVersion ?? Infinity);
-      return machine.step(finalizes ? { ...state, host: { clusterVersion, heap: HEAP } } : state, own);
+      const finalizes =
+        state.host.clusterVersion < CLUSTER_VERSION && turn.now.wall - EPOCH_MS >= pendingForMs;
+      return machine.step(finalizes ? { ...state, host: HOST } : state, own);
     },
   };
 }

@@ -20,11 +20,9 @@ export interface Settings {
   /** How many versions that is before the newest. Default 1. */
   readonly upgrades?: number;
   readonly maxBatch: number;
-  /** When the nodes begin to put results into the log. The scenarios of release 0.5.0 lack it, and never do. */
-  readonly resultsAtMs?: number;
-  /** When the nodes get the newest cluster version. The scenarios of release 0.6.0 lack it, and stay at version 7. */
-  readonly finalizedAtMs?: number;
-  /** Some reads are stale. The scenarios of release 0.6.0 lack it. */
+  /** The nodes have the previous cluster version for this long. Then its upgrade is finalized. */
+  readonly pendingForMs?: number;
+  /** Some reads are stale. */
   readonly hasStaleReads?: boolean;
   /** The model follows this many commands, and then only some. Without it, it follows all. */
   readonly modelledCommands?: number;
@@ -59,20 +57,18 @@ export function drawSettings(
   const isUpgrade = earlierVersions > 0 && below('isUpgrade', 3) > 0;
   // Half of the upgrades begin at `previous`.
   const beginsEarlier = isUpgrade && earlierVersions > 1 && below('beginsEarlier', 2) > 0;
-  const resultsAtMs = checksNode ? one('resultsAtMs', [0, 0, 3_000, 8_000]) : 0;
+  const pendingForMs = checksNode ? one('pendingForMs', [0, 0, 3_000, 8_000]) : 0;
   return {
     timeScale: one('timeScale', [1, 10, 100, 3_000, 100_000, 3_000_000]),
     isUpgrade,
     ...(beginsEarlier && { upgrades: 2 + below('upgrades', earlierVersions - 1) }),
     maxBatch: one('maxBatch', [1, 3]),
-    resultsAtMs,
-    finalizedAtMs: resultsAtMs + (checksNode ? one('finalizedAtMs', [0, 0, 8_000]) : 0),
+    ...(pendingForMs > 0 && { pendingForMs }),
     hasStaleReads: below('hasStaleReads', 2) === 0,
     modelledCommands: 300,
     tuning: {
       electionTimeoutMs: PACE_MS / 2,
       snapshotAfterBytes: one('snapshotAfterBytes', [1, 3_000, 20_000]),
-      hasMarks: true,
       keepEntries: one('keepEntries', [0, 4]),
       partBytes: one('partBytes', [200, 2_000]),
       maxSessionBytes: one('maxSessionBytes', [300, 100_000, 100_000]),
@@ -152,8 +148,6 @@ export function crowdedRun(storm: Scenario<Settings>): Scenario<Settings> {
     settings: {
       ...settings,
       isUpgrade: false,
-      resultsAtMs: 0,
-      finalizedAtMs: 0,
       isCrowded: true,
       tuning: { ...settings.tuning, watches },
     },
@@ -169,8 +163,6 @@ export function lastingRun({ system, seed, nodes }: Scenario<Settings>, turn: nu
     timeScale: 1,
     isUpgrade: false,
     maxBatch: 1,
-    resultsAtMs: 0,
-    finalizedAtMs: 0,
     modelledCommands: LONG.modelledCommands,
     tuning: { appendFallbackMs: APPEND_FALLBACK_MS, minAppendFallbackMs: MIN_APPEND_FALLBACK_MS },
   };
@@ -179,7 +171,7 @@ export function lastingRun({ system, seed, nodes }: Scenario<Settings>, turn: nu
 
 /** For a failure without a script: one node and single commands, which a shrinker can remove. */
 export function loneStorms(failing: Scenario<Settings>): readonly Scenario<Settings>[] {
-  if (failing.settings.resultsAtMs !== 0 || failing.settings.script !== undefined) return [];
+  if (failing.settings.script !== undefined) return [];
   const lone = longRun(failing);
   const settings = { ...lone.settings, maxBatch: 1, modelledCommands: LONG.batches };
   return [0, 1, 2, 3].map((more) => ({ ...lone, seed: failing.seed + more, settings }));

@@ -46,7 +46,7 @@ export async function openReplicatedBackups(
           name,
           current,
           { ...plan, substitution, clusterId: clusterId(), timeMs },
-          (host.state() as ReplicatedState).host?.clusterVersion,
+          (host.state() as ReplicatedState).host.clusterVersion,
         ),
         surroundings,
       );

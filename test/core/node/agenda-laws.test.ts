@@ -100,7 +100,7 @@ function replicated(): Subject {
     apply: ({ notes }, message: Message, context) => handle(notes, message, context),
     reads: { notes: ({ notes }) => notes },
   });
-  const cluster = handCluster(system, {}, 1, {}, { host: hostAt(8) });
+  const cluster = handCluster(system, {}, 1, { host: hostAt(8) });
   return {
     send: (command) => void cluster.ask({ command }),
     pass: (ms) => cluster.run(ms),

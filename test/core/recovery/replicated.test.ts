@@ -6,12 +6,10 @@ import type { Stored } from '../../../core/replicated/records.js';
 import { firstTermRecord, ownRecord, sharedRecords } from '../../../core/replicated/refounding.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
-import { finalizedCluster, handCluster, map } from '../replicated/cluster.js';
+import { handCluster, map, recordsOf } from '../replicated/cluster.js';
 
 function folderOf(disks: ReadonlyMap<number, ReadonlyMap<string, Stored>>, node: number) {
-  const stored = [...defined(disks.get(node))]
-    .map(([key, value]) => ({ key, value }))
-    .sort((a, b) => (a.key < b.key ? -1 : 1));
+  const stored = recordsOf(defined(disks.get(node)));
   return { name: `node-${node}`, cluster: 'old', node, partitions: 1, voters: [], stored };
 }
 
@@ -40,7 +38,7 @@ function refound(
 }
 
 it('keeps an acknowledged command that no folder knows to be committed, and does not mix with a running old leader', () => {
-  const cluster = handCluster(map, { hasMarks: true });
+  const cluster = handCluster();
   cluster.stop(3);
   cluster.ask({ command: ['a', 1] });
 
@@ -74,7 +72,7 @@ it('keeps the key of an open call, and gives new calls other keys than any clust
     effects: [mail],
     apply: (_, __, { send }) => send(mail, null),
   });
-  const cluster = finalizedCluster(system, {}, 1);
+  const cluster = handCluster(system, {}, 1);
   const keysAfterCommand = () => {
     cluster.ask({ command: 1 });
     return defined(cluster.state(1).lead).calls.map(({ call }) => call.key);
@@ -93,7 +91,7 @@ it('keeps the key of an open call, and gives new calls other keys than any clust
 });
 
 it('does not count an older copy for a majority', () => {
-  const cluster = handCluster(map, { hasMarks: true });
+  const cluster = handCluster();
   const copy = folderOf(cluster.disks, 2);
   cluster.ask({ command: ['a', 1] });
   cluster.run(3_000);
@@ -107,16 +105,7 @@ it('does not count an older copy for a majority', () => {
 });
 
 it('refuses code that is older than the data', () => {
-  const cluster = finalizedCluster(defineReplicated({ ...map.definition, version: 2 }), {}, 1);
+  const cluster = handCluster(defineReplicated({ ...map.definition, version: 2 }), {}, 1);
 
   expect(() => recover([folderOf(cluster.disks, 1)], map)).toThrow('needs version 2');
-});
-
-it('refuses code that makes another state of the commands of release 0.5.0', () => {
-  const cluster = handCluster(map, {}, 1, { 1: 1e9 });
-  cluster.ask({ command: ['a', 1] });
-  cluster.run(3_000);
-  const changed = defineReplicated({ ...map.definition, apply: () => 0 });
-
-  expect(() => recover([folderOf(cluster.disks, 1)], changed)).toThrow('makes another state');
 });

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { defineEffect } from '../../../core/index.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
-import { ALL, done, finalizedCluster, handCluster, hostAt, restart } from './cluster.js';
+import { ALL, done, handCluster, restart } from './cluster.js';
 
 const refusal = (words: string) => ({ code: 'invalidInput', reason: expect.stringContaining(words) });
 
@@ -25,13 +25,13 @@ describe('the version of a command', () => {
     ['is refused if a version between is gone', { ...cents, version: 3 }, 1, tooOld],
     ['is refused if nothing says how the commands have changed', { ...definition, version: 2 }, 1, tooOld],
   ])('%s', (_, code, version, answer) => {
-    const cluster = finalizedCluster(defineReplicated(code as never));
+    const cluster = handCluster(defineReplicated(code as never));
 
     expect(cluster.ask({ command: 5, ...(version && { version }) }, 2)).toMatchObject(answer);
   });
 
   it('is refused if the definition has lost a `migrateCommand` that the data went through', () => {
-    const cluster = handCluster(first, {}, 3, {}, { host: hostAt(8) });
+    const cluster = handCluster(first);
     restart(cluster, ALL, second);
     cluster.run(5_000);
     restart(cluster, ALL, defineReplicated({ ...definition, version: 2, previous: first }));
@@ -40,7 +40,7 @@ describe('the version of a command', () => {
   });
 
   it('does not keep a retry from the answer that it got before the upgrade', () => {
-    const cluster = finalizedCluster(first);
+    const cluster = handCluster(first);
     const keyed = { command: 5, idempotencyKey: 'k' };
     cluster.ask(keyed);
     restart(cluster, ALL, second);
@@ -74,7 +74,7 @@ describe('the origin of a command', () => {
   const next = { version: 2, previous: shop };
 
   it('is in the context', () => {
-    const cluster = finalizedCluster(shop);
+    const cluster = handCluster(shop);
 
     for (const type of ['Ring', 'Pay']) cluster.ask({ command: { type } });
     cluster.run(3_000);
@@ -90,7 +90,7 @@ describe('the origin of a command', () => {
     ['one that renames the field', { ...next, migrateCommand: () => ({ type: 'Charged' }) }, forged],
     ['one that makes the field', { ...next, migrateCommand: () => forged }, {}],
   ])('%s refuses a result from a client', (_, more, command) => {
-    const cluster = finalizedCluster(defineReplicated({ ...shop.definition, ...more }));
+    const cluster = handCluster(defineReplicated({ ...shop.definition, ...more }));
 
     expect(cluster.ask({ command, version: 1 })).toMatchObject(refusal('cannot send the field "result"'));
     expect(cluster.ask({ read: 'seen' })).toEqual(done([]));
@@ -99,7 +99,7 @@ describe('the origin of a command', () => {
   it.each([{ effects: [] }, { schema: z.object({ type: z.string(), result: z.unknown() }) }])(
     'the field is free without effects, or if a schema admits it (%#)',
     (more) => {
-      const cluster = finalizedCluster(defineReplicated({ ...shop.definition, ...more } as never));
+      const cluster = handCluster(defineReplicated({ ...shop.definition, ...more } as never));
 
       expect(cluster.ask({ command: forged })).toEqual({ type: 'Done' });
     },

@@ -6,11 +6,10 @@ import { defineEffect } from '../../../core/machine/effect.js';
 import type { Result } from '../../../core/machine/target.js';
 import { runningAttempts } from '../../../core/replicated/calls.js';
 import type { OpenCall } from '../../../core/replicated/lead.js';
-import { MAX_OPEN_CALLS } from '../../../core/replicated/limits.js';
 import type { AttemptReport } from '../../../core/replicated/protocol.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
-import { ALL, finalizedCluster, handCluster, restart, type Cluster } from './cluster.js';
+import { ALL, handCluster, restart, type Cluster } from './cluster.js';
 
 const pay = defineEffect({
   name: 'pay',
@@ -45,7 +44,7 @@ const service = defineReplicated({
   reads: { notes: ({ notes }) => notes },
 });
 
-const open = (size = 3) => finalizedCluster(service, { snapshotAfterBytes: 1, partBytes: 100 }, size);
+const open = (size = 3) => handCluster(service, { snapshotAfterBytes: 1, partBytes: 100 }, size);
 const send = (cluster: Cluster, command: Command) => cluster.ask({ command });
 const notesAfter = (cluster: Cluster, ms: number) => {
   cluster.run(ms);
@@ -115,16 +114,10 @@ describe('a timer', () => {
   });
 
   it('counts for maxBytes', () => {
-    const cluster = finalizedCluster(defineReplicated({ ...service.definition, maxBytes: 300 }));
+    const cluster = handCluster(defineReplicated({ ...service.definition, maxBytes: 300 }));
     const types = [1, 2].map(() => send(cluster, { type: 'after', ms: 9_000, text: '' })?.type);
 
     expect(types).toEqual(['Done', 'Refused']);
-  });
-
-  it('needs a finalized upgrade', () => {
-    expect(send(handCluster(service), { type: 'after', ms: 1, text: '' })).toMatchObject({
-      reason: expect.stringContaining('upgrade finalize'),
-    });
   });
 
   it('does not wait behind clients that use up the time', () => {
@@ -196,9 +189,8 @@ describe('a call', () => {
   });
 
   it('is refused beyond the limit, and for an effect that is not listed', () => {
-    const unlisted = finalizedCluster(defineReplicated({ ...service.definition, effects: [] }));
+    const unlisted = handCluster(defineReplicated({ ...service.definition, effects: [] }));
 
-    expect(send(open(1), { type: 'pay', count: MAX_OPEN_CALLS + 1 })).toMatchObject({ code: 'limitReached' });
     expect(send(unlisted, { type: 'pay', count: 1 })).toMatchObject({
       reason: expect.stringContaining('not in `effects`'),
     });

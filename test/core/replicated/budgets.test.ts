@@ -29,8 +29,8 @@ function open(apply: Apply, { maxBytes = 8 << 20, heapBytes = 1 << 30 } = {}) {
     apply: (state, _: unknown, context) => apply(state as State, items, context),
     reads: { items: () => items, size: ({ rows }) => rows.size },
   });
-  const host = { ...hostAt(9), heap: { limitBytes: heapBytes } };
-  return { cluster: handCluster(system, {}, 1, {}, { host }), visits };
+  const host = { ...hostAt(), heap: { limitBytes: heapBytes } };
+  return { cluster: handCluster(system, {}, 1, { host }), visits };
 }
 
 const fill: Apply = ({ rows }, items) => items.forEach((item, i) => rows.set(i, item));

@@ -15,7 +15,7 @@ import type { Answer, Request } from '../../../core/replicated/protocol.js';
 import type { Stored } from '../../../core/replicated/records.js';
 import type { Effect, Message, ReplicatedState, Tuning } from '../../../core/replicated/state.js';
 import type { Interrupted } from '../../../core/replicated/time-limits.js';
-import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION, type ClusterVersion } from '../../../core/versions/cluster-version.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { simulatedMember } from '../../../sim/replicated/orders.js';
 import { defined } from '../../support/defined.js';
@@ -37,12 +37,22 @@ export const map = defineReplicated({
 const through = <Value>(codec: DataCodec<Value>, value: Value) =>
   decodeOrThrow(codec, codec.encode(value), 'it');
 
+export interface NodeOptions extends Partial<ReplicatedNode> {
+  /** The sizes of the heaps that differ from that of `host`, by node. */
+  readonly heaps?: Record<number, number>;
+  readonly create?: typeof createReplicatedMachine | undefined;
+}
+
+export function recordsOf(disk: ReadonlyMap<string, Stored>) {
+  return [...disk].map(([key, value]) => ({ key, value })).sort((a, b) => (a.key < b.key ? -1 : 1));
+}
+
+/** Node 1 leads. */
 export function handCluster(
   system: unknown = map,
   tuning: Partial<Tuning> = {},
   size = 3,
-  heaps: Record<number, number> = {},
-  more: Partial<ReplicatedNode> = {},
+  more: NodeOptions = {},
 ) {
   const nodes = new Map<number, { machine: ReplicatedMachine; state: ReplicatedState }>();
   const disks = new Map<number, Map<string, Stored>>();
@@ -107,20 +117,17 @@ export function handCluster(
       cluster.stop(node);
       disks.set(node, disks.get(node) ?? new Map());
       const founders = Array.from({ length: node <= size ? size : 0 }, (_, i) => simulatedMember(i + 1));
-      const limitBytes = heaps[node];
-      const host =
-        limitBytes === undefined ? undefined : ({ clusterVersion: 6, heap: { limitBytes } } as const);
-      const machine = createReplicatedMachine({
+      const { heaps, create = createReplicatedMachine, host = hostAt(), ...others } = more;
+      const heap = { limitBytes: heaps?.[node] ?? host.heap.limitBytes };
+      const machine = create({
         code: defined(codeIn(own)),
         node,
         founders,
         tuning,
-        host,
-        ...more,
+        host: { ...host, heap },
+        ...others,
       });
-      const stored = [...defined(disks.get(node))]
-        .map(([key, value]) => ({ key, value }))
-        .sort((a, b) => (a.key < b.key ? -1 : 1));
+      const stored = recordsOf(defined(disks.get(node)));
       perform(node, machine, machine.start({ ...turnOf(node), incarnation: `run-${counter}`, stored }));
     },
     run(ms: number, isDone = () => false) {
@@ -163,13 +170,8 @@ export type Cluster = ReturnType<typeof handCluster>;
 export const ALL = [1, 2, 3];
 export const done = (value: unknown) => ({ type: 'Done', value });
 
-export function hostAt(clusterVersion: ClusterVersion): HostFacts {
-  return { clusterVersion, heap: { limitBytes: 1 << 30 } };
-}
-
-/** A cluster whose entries hold results. Node 1 leads. */
-export function finalizedCluster(system: unknown = map, tuning: Partial<Tuning> = {}, size = 3): Cluster {
-  return handCluster(system, tuning, size, {}, { host: hostAt(7) });
+export function hostAt(clusterVersion: ClusterVersion = CLUSTER_VERSION): HostFacts {
+  return { clusterVersion, heap: { limitBytes: 1 << 30 }, leastLimitMs: 0 };
 }
 
 /** Restarts nodes, and runs until a leader has applied its log. */

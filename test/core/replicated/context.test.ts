@@ -1,4 +1,4 @@
-/** The last argument of `apply`. In release 0.5.0 it was the plain object `{ now }`. */
+/** The last argument of `apply`. The entries of release 0.5.0 run again, and there it was the plain object `{ now }`. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
@@ -42,11 +42,11 @@ it.each<[string, (context: CommandContext) => unknown, unknown?]>([
   ['compare', (context) => isDeepStrictEqual(context, { now: 5 }), true],
   ['list', (context) => Object.keys(context), ['now']],
   ['add to', (context) => Object.assign(context, { at: 1, caller: 'me' }), { now: 5, at: 1, caller: 'me' }],
-])('a program of release 0.5.0 can %s it', (_, use, value = { now: 5 }) => {
+])('`apply` can %s it', (_, use, value = { now: 5 }) => {
   expect(stored(use)).toEqual({ value, readsCaller: false, asks: [] });
 });
 
-it('a program of release 0.6.0 can take it apart, and pass it on', () => {
+it('`apply` can take it apart, and pass it on', () => {
   const use = (context: CommandContext) => {
     const { after, caller, ...rest } = context;
     after?.(1, 0);

@@ -29,6 +29,7 @@ it.each([
   ['Log', { firstIndex: 99 as never }, 'the log has a gap before index 99'],
 ])('a node whose record %s has %o does not start', (type, change, reason) => {
   const cluster = handCluster();
+  cluster.ask({ command: ['a', 1] });
   const disk = defined(cluster.disks.get(1));
 
   for (const [key, record] of disk) if (record.type === type) disk.set(key, { ...record, ...change });
@@ -37,7 +38,12 @@ it.each([
 });
 
 function afterReport(state: ReplicatedState, write: number): ReplicatedState {
-  const machine = createReplicatedMachine({ code: defined(codeIn(map)), node: 1, founders: state.founders });
+  const machine = createReplicatedMachine({
+    code: defined(codeIn(map)),
+    node: 1,
+    founders: state.founders,
+    host: state.host,
+  });
   const now = { monotonic: monotonicMs(3_000), wall: wallMs(3_000) };
   return machine.step(state, {
     now,

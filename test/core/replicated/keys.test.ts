@@ -5,8 +5,7 @@ import type { Request } from '../../../core/replicated/protocol.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { ALL, done, handCluster, hostAt, map, restart, type Cluster } from './cluster.js';
 
-const clusterAt = (version: 6 | 8 | 9, tuning = {}) =>
-  handCluster(map, tuning, 3, {}, { host: hostAt(version) });
+const clusterAt = (version: 6 | 8 | 9, tuning = {}) => handCluster(map, tuning, 3, { host: hostAt(version) });
 const asField = (key: string, value: number) => ({ command: ['a', value], idempotencyKey: key });
 const asHeader = (header: string, value: number) => ({ ...asField(`${header} ${value}`, value), header });
 const from = (user: string, request: object) => ({ ...request, caller: { user } }) as Request;

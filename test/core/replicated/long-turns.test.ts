@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import type { Request } from '../../../core/replicated/protocol.js';
-import { done, finalizedCluster } from './cluster.js';
+import { done, handCluster } from './cluster.js';
 
 const COMMAND = { command: ['a', 1] };
 const READ = { read: 'count' };
 
 function announced(request: Request) {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   cluster.interrupted = { interruptions: { commands: 0, reads: 0 } };
   const answer = cluster.begin(request, 2);
   cluster.run(1_000, () => cluster.state(1).lead?.longTurn !== undefined);
@@ -45,7 +45,7 @@ it.each([
 });
 
 it('a read that has hung is refused at once for a while, and others are not', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   cluster.interrupted = { interruptions: { reads: 0, slowReads: 0 } };
   cluster.ask(READ);
   cluster.interrupted = {};

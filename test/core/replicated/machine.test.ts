@@ -2,12 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { nodeOf } from '../../../core/replicated/roster.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { simulatedMember } from '../../../sim/replicated/orders.js';
-import { ALL, done, finalizedCluster, handCluster, map, type Cluster } from './cluster.js';
+import { ALL, done, handCluster, map, type Cluster } from './cluster.js';
 
-const FORMATS = [
-  ['commands', handCluster],
-  ['results', finalizedCluster],
-] as const;
 const batch = (id: string, number = 1, since = 0) => ({
   commands: [['a', 1]],
   session: { id, number, since },
@@ -21,9 +17,9 @@ const votersOf = (cluster: Cluster) =>
     .raft.config.voters.map(nodeOf)
     .sort((a, b) => a - b);
 
-describe.each(FORMATS)('a command in a log of %s', (_, open) => {
+describe('a command', () => {
   it('takes effect once, also after a restart of all nodes from their snapshots', () => {
-    const cluster = open(map, { snapshotAfterBytes: 1 });
+    const cluster = handCluster(map, { snapshotAfterBytes: 1 });
     cluster.ask(batch('s'));
     cluster.ask({ command: ['b', 2], idempotencyKey: 'k' });
     for (const node of ALL) cluster.start(node);
@@ -36,7 +32,7 @@ describe.each(FORMATS)('a command in a log of %s', (_, open) => {
   });
 
   it('is not applied again when its session is forgotten, or has moved on', () => {
-    const cluster = open(map, { maxSessionBytes: 500 });
+    const cluster = handCluster(map, { maxSessionBytes: 500 });
     for (let i = 0; i < 20; i += 1) cluster.ask(batch(`s${i}`, 2, cluster.state(1).applied));
 
     expect(cluster.state(1).replica?.sessions.table.bytes).toBeLessThanOrEqual(500);
@@ -48,7 +44,7 @@ describe.each(FORMATS)('a command in a log of %s', (_, open) => {
   });
 
   it('takes effect once if the network repeats its way to the leader', () => {
-    const cluster = open();
+    const cluster = handCluster();
     cluster.delays = () => [0, 5];
 
     expect([cluster.ask({ command: ['a', 1] }, 2), cluster.ask({ read: 'count' }, 3)]).toEqual([
@@ -58,7 +54,7 @@ describe.each(FORMATS)('a command in a log of %s', (_, open) => {
   });
 
   it('is answered only when a majority has it on its disk', () => {
-    const cluster = open();
+    const cluster = handCluster();
     cluster.syncMs = (node) => (node === 1 ? 0 : 300);
     const askedAt = cluster.time();
 
@@ -69,7 +65,7 @@ describe.each(FORMATS)('a command in a log of %s', (_, open) => {
   it.each([['no'], [null], [{ code: 7 }], ['"'.repeat(5_000)]])(
     'that throws changes nothing on any node (%#)',
     (thrown) => {
-      const cluster = open();
+      const cluster = handCluster();
 
       expect(cluster.ask({ command: ['throw', thrown] })).toMatchObject({
         type: 'Refused',
@@ -83,7 +79,7 @@ describe.each(FORMATS)('a command in a log of %s', (_, open) => {
   );
 
   it('may not add to a full state, but may change and remove entries', () => {
-    const cluster = open(defineReplicated({ ...map.definition, maxBytes: 1_000 }));
+    const cluster = handCluster(defineReplicated({ ...map.definition, maxBytes: 1_000 }));
     const types = [
       ['a', 'x'.repeat(870)],
       ['b', 1],
@@ -97,7 +93,7 @@ describe.each(FORMATS)('a command in a log of %s', (_, open) => {
   });
 
   it("gets a time that the leader's wrong clock does not move, and that never goes back", () => {
-    const cluster = open();
+    const cluster = handCluster();
     cluster.clockErrors.set(1, 1e10);
     cluster.ask({ command: ['a', 1] });
     const first = cluster.ask({ read: 'now' });
@@ -226,7 +222,7 @@ describe('members', () => {
   });
 });
 
-describe.each(FORMATS)('a new version in a log of %s', (_, open) => {
+describe('a new version', () => {
   const second = {
     ...map.definition,
     version: 2,
@@ -239,7 +235,7 @@ describe.each(FORMATS)('a new version in a log of %s', (_, open) => {
   };
 
   it('begins when all nodes have it, and then needs the old code no more', () => {
-    const [cluster, both] = [open(), defineReplicated({ ...second, previous: map })];
+    const [cluster, both] = [handCluster(), defineReplicated({ ...second, previous: map })];
     cluster.stop(3);
     roll(cluster, [1, 2], both);
     roll(cluster, [3], map);
@@ -257,7 +253,7 @@ describe.each(FORMATS)('a new version in a log of %s', (_, open) => {
   });
 
   it('runs the migration of each version on its way', () => {
-    const cluster = open();
+    const cluster = handCluster();
     const previous = defineReplicated({ ...second, previous: map });
     const migrate = (old: typeof map.definition.initial) => ({ ...old, count: 2 * old.count });
     roll(cluster, ALL, defineReplicated({ ...previous.definition, version: 3, previous, migrate }));
@@ -267,14 +263,14 @@ describe.each(FORMATS)('a new version in a log of %s', (_, open) => {
 
   it('does not inherit the migration of the one before', () => {
     const previous = defineReplicated(second);
-    const cluster = open(previous);
+    const cluster = handCluster(previous);
     roll(cluster, ALL, defineReplicated({ ...previous.definition, version: 3, previous }));
 
     expect(cluster.ask({ command: ['a', 1], version: 3 })).toEqual(done(1));
   });
 
   it('whose migration throws leaves the old one running, until a later one comes', () => {
-    const cluster = open();
+    const cluster = handCluster();
     roll(
       cluster,
       ALL,
@@ -284,48 +280,5 @@ describe.each(FORMATS)('a new version in a log of %s', (_, open) => {
 
     roll(cluster, ALL, defineReplicated({ ...second, previous: map, version: 3 }));
     expect(cluster.ask({ command: ['a', 1], version: 3 })).toEqual(done(101));
-  });
-});
-
-describe('code that has changed without a new version, in a log of commands', () => {
-  const changed = defineReplicated({ ...map.definition, apply: (state) => (state.count += 2) });
-
-  it('does not start on commands to which it gives another result', () => {
-    const cluster = handCluster();
-    cluster.ask({ command: ['a', 1] });
-    cluster.run(2_000);
-
-    for (const node of ALL) expect(() => cluster.start(node, changed)).toThrow('makes another state');
-  });
-
-  it('starts once the operator has accepted the other state', () => {
-    const tuning = { acceptsOtherState: true };
-    const cluster = handCluster(map, tuning);
-    for (let i = 0; i < 4; i += 1) cluster.ask({ command: ['a', 1] });
-    for (const acceptsOtherState of [true, false]) {
-      cluster.run(5_000);
-      Object.assign(tuning, { acceptsOtherState });
-      for (const node of ALL) cluster.start(node, changed);
-    }
-    cluster.run(5_000);
-
-    expect(cluster.ask({ read: 'count' })).toEqual(done(8));
-  });
-
-  it.each([
-    [1, 1_000],
-    [5, 0],
-  ])('does not lead once it differs (%i commands, then %i ms)', (commands, ms) => {
-    const cluster = handCluster();
-    for (const node of [2, 3]) cluster.start(node, changed);
-    for (let i = 0; i < commands; i += 1) cluster.ask({ command: ['a', 1] });
-    cluster.run(ms);
-    cluster.stop(1);
-    cluster.run(5_000);
-    expect(cluster.leader()).toBe(0);
-
-    cluster.start(1);
-    cluster.run(5_000);
-    expect(cluster.ask({ read: 'count' })).toEqual(done(commands));
   });
 });

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { done, handCluster, hostAt, map, restart } from './cluster.js';
+import { done, handCluster, map, restart } from './cluster.js';
 
 it('a new leader removes no voter while the remaining ones would need a dead node', () => {
-  const cluster = handCluster(map, {}, 3, {}, { host: hostAt(8) });
+  const cluster = handCluster(map);
   cluster.stop(3);
   cluster.run(2_000);
   cluster.ask({ change: { add: [], promote: [], remove: [2] } });

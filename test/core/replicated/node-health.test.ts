@@ -1,13 +1,6 @@
 import { expect, it } from 'vitest';
 
-import type { Tuning } from '../../../core/replicated/state.js';
-import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
-import { done, handCluster, hostAt, map, type Cluster } from './cluster.js';
-
-/** Node 1 leads. */
-function start(version: ClusterVersion = 8, tuning: Partial<Tuning> = {}): Cluster {
-  return handCluster(map, tuning, 3, {}, { host: hostAt(version) });
-}
+import { done, handCluster, map, type Cluster } from './cluster.js';
 
 function slowDown(cluster: Cluster, node: number): void {
   cluster.delays = (from, to) => [from === node || to === node ? 150 : 0];
@@ -15,7 +8,7 @@ function slowDown(cluster: Cluster, node: number): void {
 }
 
 it('a slow leader hands over, once', () => {
-  const cluster = start();
+  const cluster = handCluster();
   const { term } = cluster.state(1).raft;
 
   slowDown(cluster, 1);
@@ -25,11 +18,8 @@ it('a slow leader hands over, once', () => {
   expect(cluster.state(1).raft.term).toBe(term + 1);
 });
 
-it.each<[string, () => Cluster]>([
-  ['before the upgrade is finalized', () => start(7)],
-  ['with healthyAfterMs 0', () => start(8, { healthyAfterMs: 0 })],
-])('a slow leader stays, and no node probes, %s', (_, begin) => {
-  const cluster = begin();
+it('a slow leader stays, and no node probes, with healthyAfterMs 0', () => {
+  const cluster = handCluster(map, { healthyAfterMs: 0 });
 
   slowDown(cluster, 1);
 
@@ -37,7 +27,7 @@ it.each<[string, () => Cluster]>([
 });
 
 it('a node that was slow leads for a moment if an operator asks, and hands back', () => {
-  const cluster = start();
+  const cluster = handCluster();
   slowDown(cluster, 2);
   cluster.delays = () => [0];
   cluster.run(1_000);
@@ -52,7 +42,7 @@ it('a node that was slow leads for a moment if an operator asks, and hands back'
 });
 
 it('an overloaded leader stays', () => {
-  const cluster = start();
+  const cluster = handCluster();
   cluster.ask({ host: { isOverloaded: true } }, 1);
 
   slowDown(cluster, 1);
@@ -61,7 +51,7 @@ it('an overloaded leader stays', () => {
 });
 
 it('a leader that announces its silences stays', () => {
-  const cluster = start();
+  const cluster = handCluster();
 
   for (let i = 0; i < 3; i += 1) {
     for (const node of [1, 2, 3]) cluster.ask({ host: { busy: { node: 1, forMs: 3_000 } } }, node);
@@ -75,7 +65,7 @@ it('a leader that announces its silences stays', () => {
 });
 
 it('a leader that stops passes over a follower that was slow', () => {
-  const cluster = start();
+  const cluster = handCluster();
   const first = cluster.state(1).raft.peers[0]?.peer === cluster.state(2).raft.self ? 2 : 3;
   slowDown(cluster, first);
   cluster.delays = () => [0];
@@ -88,7 +78,7 @@ it('a leader that stops passes over a follower that was slow', () => {
 });
 
 it('a node that cannot reach the leader stays up to date, and serves requests', () => {
-  const cluster = start();
+  const cluster = handCluster();
   cluster.delays = (from, to) => (from + to === 3 ? [] : [0]);
   cluster.run(3_000);
 

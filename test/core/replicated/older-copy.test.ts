@@ -5,7 +5,7 @@ import { handCluster, map } from './cluster.js';
 
 /** Node 1 leads. The copies lack the second command. */
 function withCopies(isCut = (_from: number, _to: number) => false) {
-  const cluster = handCluster(map, { hasMarks: true });
+  const cluster = handCluster();
   cluster.ask({ command: ['a', 1] });
   cluster.run(2_000);
   const copies = new Map([...cluster.disks].map(([node, disk]) => [node, new Map(disk)]));
@@ -56,7 +56,7 @@ it('an older copy elects no node that lacks an acknowledged command, also after 
 it('a follower knows from the leader how much another has written', () => {
   const { cluster } = withCopies();
 
-  expect(cluster.state(3).marks?.others).toContainEqual(defined(cluster.state(2).marks).own);
+  expect(cluster.state(3).marks.others).toContainEqual(defined(cluster.state(2).marks).own);
 });
 
 it('two older copies that have elected a leader do not unseat the data of the third node', () => {
@@ -71,7 +71,7 @@ it('two older copies that have elected a leader do not unseat the data of the th
   cluster.run(5_000);
 
   expect(cluster.state(1).raft).toMatchObject({ term, log });
-  expect([2, 3].map((node) => cluster.state(node).marks?.hasOlderCopy)).toEqual([true, true]);
+  expect([2, 3].map((node) => cluster.state(node).marks.hasOlderCopy)).toEqual([true, true]);
 });
 
 it('a crash that loses an unsynced write is no older copy', () => {
@@ -101,7 +101,7 @@ it('all nodes may go back to the copies of one moment', () => {
 });
 
 it('the marks of former members are dropped', () => {
-  const cluster = handCluster(map, { hasMarks: true, snapshotAfterBytes: 1 });
+  const cluster = handCluster(map, { snapshotAfterBytes: 1 });
 
   for (let i = 0; i < 5; i += 1) {
     cluster.disks.delete(2);
@@ -110,12 +110,5 @@ it('the marks of former members are dropped', () => {
   }
   cluster.ask({ command: ['a', 1] });
 
-  expect(cluster.state(1).marks?.others.filter(({ member }) => nodeOf(member) === 2)).toHaveLength(1);
-});
-
-it('no mark is sent or stored before the upgrade is finalized', () => {
-  const cluster = handCluster(map, {}, 3, { 1: 1e9, 2: 1e9, 3: 1e9 });
-
-  expect(cluster.state(1).marks?.others).toEqual([]);
-  expect(cluster.disks.get(1)?.has('marks')).toBe(false);
+  expect(cluster.state(1).marks.others.filter(({ member }) => nodeOf(member) === 2)).toHaveLength(1);
 });

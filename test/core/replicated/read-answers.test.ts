@@ -3,15 +3,14 @@
 import { expect, it } from 'vitest';
 
 import type { Answer, Request } from '../../../core/replicated/protocol.js';
-import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
-import { handCluster } from './cluster.js';
+import { handCluster, hostAt } from './cluster.js';
 
 const TEXT = 'x'.repeat(10_000);
 /** A turn has room for three answers, and the fourth may exceed it. */
 const HEAP = { limitBytes: 32 * 35_000 };
 
-function open(clusterVersion: ClusterVersion = 8) {
+function open() {
   const runsAt: number[] = [];
   const system = defineReplicated({
     name: 'text',
@@ -22,7 +21,7 @@ function open(clusterVersion: ClusterVersion = 8) {
       length: ({ text }) => text.length,
     },
   });
-  const cluster = handCluster(system, {}, 3, {}, { host: { clusterVersion, heap: HEAP } });
+  const cluster = handCluster(system, {}, 3, { host: { ...hostAt(), heap: HEAP } });
   const beginAll = (requestOf: (caller: number) => Request, node?: number) =>
     Array.from({ length: 10 }, (_, caller) => cluster.begin(requestOf(caller), node));
   return { cluster, runsAt, beginAll };
@@ -92,15 +91,5 @@ it('different reads run only while a turn has room for their answers, and all ar
   cluster.run(1_000);
 
   expect([...new Set(runsAt)].map((at) => runsAt.filter((other) => other === at).length)).toEqual([4, 4, 2]);
-  expect(typesOf(answers)).toEqual(Array(10).fill('Done'));
-});
-
-it('a cluster of release 0.6.0 answers all reads, so that its traces replay', () => {
-  const { cluster, beginAll } = open(7);
-  cluster.ask({ command: TEXT });
-
-  const answers = beginAll(() => ({ read: 'text' }));
-  cluster.run(200);
-
   expect(typesOf(answers)).toEqual(Array(10).fill('Done'));
 });

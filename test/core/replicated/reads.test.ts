@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import { DEFAULT_LIMITS } from '../../../core/replicated/internal-limits.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
-import { done, finalizedCluster, isolate, type Cluster } from './cluster.js';
+import { done, handCluster, isolate, type Cluster } from './cluster.js';
 
 function watchOf(cluster: Cluster, read: string) {
   return { read, seen: (cluster.ask({ read, seen: '' }) as { tag: string }).tag };
 }
 
 it('a watch waits until its own answer changes', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   cluster.ask({ command: ['a', 1] });
   const answer = cluster.begin(watchOf(cluster, 'keys'), 2);
   cluster.ask({ command: ['a', 2] });
@@ -22,7 +22,7 @@ it('a watch waits until its own answer changes', () => {
 });
 
 it('a change just after another one reaches a watch within a heartbeat', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   const answer = cluster.begin(watchOf(cluster, 'keys'));
   cluster.run(500);
 
@@ -34,7 +34,7 @@ it('a change just after another one reaches a watch within a heartbeat', () => {
 });
 
 it('a watch ends with its leader, and goes on at the next one', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   const watch = watchOf(cluster, 'count');
   const answer = cluster.begin(watch);
   cluster.run(100);
@@ -47,7 +47,7 @@ it('a watch ends with its leader, and goes on at the next one', () => {
 });
 
 it('a read gets the time, and its watch needs no command', () => {
-  const cluster = finalizedCluster(
+  const cluster = handCluster(
     defineReplicated({
       name: 'clock',
       initial: {},
@@ -69,18 +69,18 @@ it('an optional parameter of a read keeps its default', () => {
     page: (_: object, from: number, size: number = 10): unknown => from + size,
     none: (): void => undefined,
   };
-  const cluster = finalizedCluster(defineReplicated({ name: 'pages', initial: {}, apply: () => 0, reads }));
+  const cluster = handCluster(defineReplicated({ name: 'pages', initial: {}, apply: () => 0, reads }));
 
   expect(cluster.ask({ read: 'page', input: 5 })).toEqual(done(15));
 });
 
 it('watches beyond the limit are answered at once, and none is kept after its time', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   const watch = watchOf(cluster, 'count');
   const answers = Array.from({ length: DEFAULT_LIMITS.watches + 1 }, () => cluster.begin(watch));
   cluster.run(100);
 
   expect(answers.flatMap((answer) => answer() ?? [])).toEqual([{ type: 'Unchanged' }]);
-  cluster.run(3_000);
+  cluster.run(6_000);
   expect(cluster.state(1).lead).toMatchObject({ watchers: 0, watches: { size: 0 } });
 });

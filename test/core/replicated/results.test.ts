@@ -8,17 +8,7 @@ import type { Message } from '../../../core/replicated/state.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { simulatedMember } from '../../../sim/replicated/orders.js';
 import { defined } from '../../support/defined.js';
-import {
-  ALL,
-  done,
-  finalizedCluster,
-  handCluster,
-  hostAt,
-  isolate,
-  map,
-  restart,
-  type Cluster,
-} from './cluster.js';
+import { ALL, done, handCluster, hostAt, isolate, map, restart, type Cluster } from './cluster.js';
 
 const batch = {
   commands: [
@@ -29,11 +19,10 @@ const batch = {
   session: { id: 's', number: 1, since: 0 },
 };
 const digestsOf = (cluster: Cluster) => new Set(ALL.map((node) => cluster.state(node).digest));
-const doubling = defineReplicated({ ...map.definition, apply: (state) => (state.count += 2) });
 
 it('a command runs once in the whole cluster, and not at a start', () => {
   let runs = 0;
-  const cluster = finalizedCluster(
+  const cluster = handCluster(
     defineReplicated({ ...map.definition, apply: (state) => (state.count = runs += 1) }),
   );
 
@@ -45,7 +34,7 @@ it('a command runs once in the whole cluster, and not at a start', () => {
 });
 
 it('a read does not see a command that is not committed, and a retry of that command waits too', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   cluster.syncMs = () => 400;
   const answers = [1, 1, 2].map((value) => {
     cluster.run(10);
@@ -59,7 +48,7 @@ it('a read does not see a command that is not committed, and a retry of that com
 });
 
 it('a leader that steps down drops what it has computed ahead', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   isolate(cluster, 1);
   expect(cluster.ask({ command: ['lost', 1] }, 1)).toMatchObject({ type: 'Retry', isOutcomeUnknown: true });
   cluster.run(3_000);
@@ -75,7 +64,7 @@ it('a leader that steps down drops what it has computed ahead', () => {
 });
 
 it('a leader that learns in one turn of its successor and of other entries takes those', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   isolate(cluster, 1);
   const answer = cluster.begin({ command: ['lost', 1] }, 1);
   cluster.run(5);
@@ -88,24 +77,26 @@ it('a leader that learns in one turn of its successor and of other entries takes
   };
   cluster.run(1_000);
 
-  const { state } = createReplicatedMachine({ code: defined(codeIn(map)), node: 1, founders: [] }).step(
-    before,
-    {
-      now: { monotonic: monotonicMs(cluster.time()), wall: wallMs(cluster.time()) },
-      entropy: 0,
-      events: appends.map((message) => ({
-        type: 'MessageReceived',
-        from: nodeId(cluster.leader()),
-        message,
-      })),
-    },
-  );
+  const { state } = createReplicatedMachine({
+    code: defined(codeIn(map)),
+    node: 1,
+    founders: [],
+    host: hostAt(),
+  }).step(before, {
+    now: { monotonic: monotonicMs(cluster.time()), wall: wallMs(cluster.time()) },
+    entropy: 0,
+    events: appends.map((message) => ({
+      type: 'MessageReceived',
+      from: nodeId(cluster.leader()),
+      message,
+    })),
+  });
 
   expect([answer()?.type, state.applied, state.digest]).toEqual(['Retry', before.applied + 1, before.digest]);
 });
 
 it('a change of the members between two open entries is kept', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   cluster.syncMs = () => 50;
   cluster.begin({ command: ['a', 1] });
   cluster.run(5);
@@ -117,7 +108,7 @@ it('a change of the members between two open entries is kept', () => {
 
 describe('when the time is up', () => {
   it('a command or a read that had all of it is refused', () => {
-    const cluster = finalizedCluster();
+    const cluster = handCluster();
     const slow = { code: 'handlerFailed', reason: expect.stringContaining('did not return') };
     cluster.interrupted = { interruptions: { commands: 0, reads: 0, slowCommand: 0, slowReads: 0 } };
 
@@ -127,7 +118,7 @@ describe('when the time is up', () => {
   });
 
   it('the rest of a batch runs later, also under another leader', () => {
-    const cluster = finalizedCluster();
+    const cluster = handCluster();
     cluster.interrupted = { interruptions: { commands: 1 } };
     cluster.begin(batch);
     cluster.run(5);
@@ -139,7 +130,7 @@ describe('when the time is up', () => {
   });
 
   it('a batch that is turned away after its first command has an unknown outcome', () => {
-    const cluster = finalizedCluster(map, { maxUncommittedBytes: 1 });
+    const cluster = handCluster(map, { maxUncommittedBytes: 1 });
     cluster.interrupted = { interruptions: { commands: 1 } };
     isolate(cluster, 1);
 
@@ -150,14 +141,14 @@ describe('when the time is up', () => {
   });
 
   it('a batch whose entries exceed the uncommitted log waits for their commits', () => {
-    const cluster = finalizedCluster(map, { maxUncommittedBytes: 1 });
+    const cluster = handCluster(map, { maxUncommittedBytes: 1 });
     cluster.interrupted = { interruptions: { commands: 1 } };
 
     expect(cluster.ask(batch)).toMatchObject({ outcomes: [1, 2, 3].map(done) });
   });
 
   it('so does one whose next entry is larger than the room that is left', () => {
-    const cluster = finalizedCluster(map, { maxUncommittedBytes: 1_000, maxAppendBytes: 1 });
+    const cluster = handCluster(map, { maxUncommittedBytes: 1_000, maxAppendBytes: 1 });
     const commands = ['a', 'b', 'c'].map((key) => [key.repeat(600), 1]);
     isolate(cluster, 1);
 
@@ -176,7 +167,7 @@ it.each([
 ] as const)(
   'at cluster version %i, a retry with a header finds the key that either release has stored',
   (version, other) => {
-    const cluster = handCluster(map, {}, 3, {}, { host: hostAt(version) });
+    const cluster = handCluster(map, {}, 3, { host: hostAt(version) });
     const withHeader = (header: string, value: number) =>
       cluster.ask({
         command: ['a', value],
@@ -191,7 +182,7 @@ it.each([
 );
 
 it('the requests that wait at the leader have a limit', () => {
-  const cluster = finalizedCluster(map, { maxUncommittedBytes: 1_000 });
+  const cluster = handCluster(map, { maxUncommittedBytes: 1_000 });
   const answers = [1, 2, 3].map((value) => cluster.begin({ command: ['a', value] }));
   cluster.run(100);
 
@@ -207,7 +198,7 @@ it('a command whose timers are too large for an entry is refused', () => {
     },
   });
 
-  expect(finalizedCluster(system, {}, 1).ask({ command: '' })).toMatchObject({ code: 'limitReached' });
+  expect(handCluster(system, {}, 1).ask({ command: '' })).toMatchObject({ code: 'limitReached' });
 });
 
 describe('a command that writes more than an entry holds', () => {
@@ -230,7 +221,7 @@ describe('a command that writes more than an entry holds', () => {
   const stagedAt = (cluster: Cluster, node: number) => cluster.state(node).replica?.service?.staged.rows.size;
 
   function halfStaged() {
-    const cluster = finalizedCluster(filling, { partBytes: 100, snapshotAfterBytes: 1 });
+    const cluster = handCluster(filling, { partBytes: 100, snapshotAfterBytes: 1 });
     const answer = cluster.begin(large);
     cluster.run(1_000, () => stagedAt(cluster, 2) === 4);
     expect([cluster.ask({ read: 'keys' }), answer()]).toEqual([done(['a0']), undefined]);
@@ -273,61 +264,13 @@ describe('a command that writes more than an entry holds', () => {
   });
 });
 
-describe('the upgrade from release 0.5.0', () => {
-  const pending = () => handCluster(map, {}, 3, {}, { host: hostAt(6) });
-  const keyed = { command: ['a', 1], idempotencyKey: 'k' };
-
-  it('writes no results until it is finalized, and then lets the code change by a restart', () => {
-    const cluster = pending();
-    cluster.ask(keyed);
-    expect(cluster.state(1).replica?.service).toBeUndefined();
-    expect(cluster.ask({ read: 'count', seen: '' })).toMatchObject({
-      reason: expect.stringContaining('finalize'),
-    });
-
-    const old = cluster.begin({ command: ['b', 1] });
-    cluster.begin({ host: { clusterVersion: 7 } });
-    expect([cluster.ask({ command: ['c', 1] }), old(), cluster.ask(keyed)]).toEqual([3, 2, 1].map(done));
-    cluster.run(2_000);
-    restart(cluster, ALL, doubling);
-
-    expect(cluster.ask({ command: 1 })).toEqual(done(5));
-  });
-
-  it('is not undone by a leader that has not heard of it', () => {
-    const cluster = pending();
-    cluster.begin({ host: { clusterVersion: 7 } });
-    cluster.run(5);
-    cluster.stop(1);
-    cluster.run(5_000, () => cluster.leader() > 0);
-
-    expect([cluster.ask(keyed)?.type, cluster.ask(keyed)]).toEqual(['Retry', done(1)]);
-  });
-
-  it('leaves a longer time limit, but lets no other shape start', () => {
-    const cluster = pending();
-    cluster.ask(keyed);
-    cluster.begin({ host: { clusterVersion: 7 } });
-    cluster.run(2_000);
-    const changed = defineReplicated({ name: 'map', initial: { more: 0 }, apply: () => 0 });
-    restart(cluster, ALL);
-    cluster.interrupted = { interruptions: { commands: 0, slowCommand: 0 } };
-
-    expect(cluster.ask({ command: 1 })).toMatchObject({ reason: expect.stringContaining('within 30000 ms') });
-    expect(() => cluster.start(2, changed)).toThrow('more is new');
-  });
-});
-
 describe('an idempotency key whose reply was dropped', () => {
   const send = (cluster: Cluster, key: number) =>
     cluster.ask({ command: ['a', 1], idempotencyKey: `${key}` });
   const SMALL = { maxSessionBytes: 500, snapshotAfterBytes: 1 };
 
   it('is refused for the stated time, and a full table refuses new keys', () => {
-    const cluster = finalizedCluster(
-      defineReplicated({ ...map.definition, idempotencyKeyMs: 20_000 }),
-      SMALL,
-    );
+    const cluster = handCluster(defineReplicated({ ...map.definition, idempotencyKeyMs: 20_000 }), SMALL);
     const answers = Array.from({ length: 20 }, (_, key) => send(cluster, key));
     restart(cluster, ALL);
     cluster.run(19_000);
@@ -339,13 +282,7 @@ describe('an idempotency key whose reply was dropped', () => {
   });
 
   it('has less room in a full heap', () => {
-    const cluster = handCluster(
-      map,
-      SMALL,
-      1,
-      {},
-      { host: { clusterVersion: 7, heap: { limitBytes: 6_400 } } },
-    );
+    const cluster = handCluster(map, SMALL, 1, { heaps: { 1: 6_400 } });
     cluster.ask({ host: { isHeapFull: true } });
     for (let key = 0; key < 30; key += 1) send(cluster, key);
 
@@ -353,7 +290,7 @@ describe('an idempotency key whose reply was dropped', () => {
   });
 
   it('is not forgotten for a new key if no time is stated', () => {
-    const cluster = finalizedCluster(map, SMALL);
+    const cluster = handCluster(map, SMALL);
     const answers = Array.from({ length: 30 }, (_, key) => send(cluster, key));
     const { table, droppedEarly } = defined(cluster.state(1).replica?.service).keys;
 
@@ -367,14 +304,14 @@ describe('an idempotency key whose reply was dropped', () => {
 });
 
 it('`apply` gets the caller, and its reply does not go to another user with the same key', () => {
-  const cluster = finalizedCluster(
+  const cluster = handCluster(
     defineReplicated({ name: 'who', initial: {}, apply: (_, __, { caller }) => caller?.user }),
   );
   const answers = ['ada', 'ada', 'bob'].map((user) =>
     cluster.ask({ command: 1, idempotencyKey: 'k', caller: { user } }, 2),
   );
 
-  expect(answers).toMatchObject([done('ada'), done('ada'), { code: 'invalidInput' }]);
+  expect(answers).toMatchObject(['ada', 'ada', 'bob'].map(done));
 });
 
 it.each([
@@ -384,11 +321,11 @@ it.each([
 ])('another shape without another version does not start (%#)', (initial, reason) => {
   const changed = defineReplicated({ name: 'map', initial, apply: () => 0 });
 
-  expect(() => finalizedCluster().start(2, changed)).toThrow(reason);
+  expect(() => handCluster().start(2, changed)).toThrow(reason);
 });
 
 it('a node with an empty folder and another shape stops when it gets the data', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   cluster.disks.delete(3);
   cluster.start(3, defineReplicated({ name: 'map', initial: {}, apply: () => 0 }));
 
@@ -400,7 +337,7 @@ describe('a migration in batches', () => {
 
   /** Each run of `migrate` gives other keys. The cluster has some batches of the first. */
   function halfMigrated() {
-    const cluster = finalizedCluster(map, { partBytes: 50, snapshotAfterBytes: 1 });
+    const cluster = handCluster(map, { partBytes: 50, snapshotAfterBytes: 1 });
     for (const key of KEYS) cluster.ask({ command: [key, 1] });
     let runs = 0;
     const migrate = (old: typeof map.definition.initial) => {
@@ -444,7 +381,7 @@ describe('a migration in batches', () => {
   });
 
   it('that fails is tried again only after a restart, which may correct it', () => {
-    const cluster = finalizedCluster();
+    const cluster = handCluster();
     const next = { ...map.definition, version: 2, previous: map };
     restart(cluster, ALL, defineReplicated({ ...next, migrate: () => JSON.parse('') as never }));
     cluster.run(2_000);
@@ -460,7 +397,7 @@ describe('a migration in batches', () => {
 });
 
 it('gives a command more time in a large state', () => {
-  const cluster = finalizedCluster(map, {}, 1);
+  const cluster = handCluster(map, {}, 1);
   for (const key of ['a', 'b']) cluster.ask({ command: [key, 'x'.repeat(1 << 20)] });
   cluster.interrupted = { interruptions: { commands: 0, slowCommand: 0 } };
 

@@ -6,7 +6,6 @@ import { roomOf } from '../../../core/replicated/room.js';
 import { defined } from '../../support/defined.js';
 import { handCluster, hostAt, map } from './cluster.js';
 
-const LARGE = 1 << 30;
 const REFUSED = {
   type: 'Refused',
   code: 'limitReached',
@@ -15,7 +14,7 @@ const REFUSED = {
 const DONE = { type: 'Done' };
 
 function clusterWith(heaps: Record<number, number>, tuning = {}) {
-  const cluster = handCluster(map, tuning, 3, { 1: LARGE, 2: LARGE, 3: LARGE, ...heaps });
+  const cluster = handCluster(map, tuning, 3, { heaps, host: hostAt(8) });
   let count = 0;
   return {
     ...cluster,
@@ -117,17 +116,17 @@ it('the machine knows when its upgrade is finalized, and keeps its other facts',
   const cluster = clusterWith({});
   cluster.report(2, true);
 
-  cluster.ask({ host: { clusterVersion: 7 } }, 2);
+  cluster.ask({ host: { clusterVersion: 9 } }, 2);
 
-  expect(cluster.state(1).host?.clusterVersion).toBe(6);
+  expect(cluster.state(1).host.clusterVersion).toBe(8);
   expect(cluster.state(2).host).toMatchObject({
-    clusterVersion: 7,
+    clusterVersion: 9,
     heap: { fullAtBytes: expect.any(Number) },
   });
 });
 
 it.each([1, 3])('while the disk of node %d is almost full, the state can only shrink', (node) => {
-  const cluster = handCluster(map, {}, 3, {}, { host: hostAt(9) });
+  const cluster = handCluster();
   const add = (key: string) => cluster.ask({ command: [key, 'x'.repeat(1_000)] });
   const report = (isDiskLow: boolean) => (cluster.ask({ host: { isDiskLow } }, node), cluster.run(500));
   add('a');
@@ -145,7 +144,7 @@ it.each([1, 3])('while the disk of node %d is almost full, the state can only sh
 });
 
 it('the disk of a stopped node no longer limits the state', () => {
-  const cluster = handCluster(map, {}, 3, {}, { host: hostAt(9) });
+  const cluster = handCluster();
   cluster.ask({ host: { isDiskLow: true } }, 3);
   cluster.run(500);
 

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import type { Declined } from '../../../core/machine/supervision.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
-import { ALL, done, finalizedCluster, handCluster, hostAt } from './cluster.js';
+import { ALL, done, handCluster, hostAt } from './cluster.js';
 
 const COMMAND = { command: 1 };
 const READ = { read: 'count' };
@@ -14,22 +14,16 @@ function supervised() {
   const first = defineReplicated({ name: 'sum', initial: {}, apply: count, reads: { count } });
   const migrate = (old: object) => (count(), old);
   const second = defineReplicated({ ...first.definition, version: 2, previous: first, migrate });
-  const cluster = handCluster(
-    first,
-    {},
-    3,
-    {},
-    {
-      host: { ...hostAt(7), leastLimitMs: 10_000 },
-      supervisorOf:
-        ({ limitMs, isAnnounced }) =>
-        (batch) => {
-          host.limits.add(limitMs);
-          batch(() => (host.declines === 'slow' && isAnnounced ? undefined : host.declines));
-          return true;
-        },
-    },
-  );
+  const cluster = handCluster(first, {}, 3, {
+    host: { ...hostAt(), leastLimitMs: 10_000 },
+    supervisorOf:
+      ({ limitMs, isAnnounced }) =>
+      (batch) => {
+        host.limits.add(limitMs);
+        batch(() => (host.declines === 'slow' && isAnnounced ? undefined : host.declines));
+        return true;
+      },
+  });
   return { cluster, host, second };
 }
 
@@ -92,7 +86,7 @@ it('an untrusted leader neither runs a migration nor gives it up', () => {
 });
 
 function silence(busyNode: number) {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   const { term } = cluster.state(1).raft;
   cluster.blocked = 1;
   for (const node of [2, 3]) cluster.begin({ host: { busy: { node: busyNode, forMs: 5_000 } } }, node);

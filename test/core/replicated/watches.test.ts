@@ -11,7 +11,7 @@ import { problemWithRequest } from '../../../core/replicated/protocol.js';
 import { changesBetween, collectUses, isConcerned } from '../../../core/replicated/uses.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
-import { done, handCluster, hostAt, isolate, restart, ALL, type Cluster } from './cluster.js';
+import { done, handCluster, isolate, restart, ALL, type Cluster } from './cluster.js';
 
 type State = { title: string; count: number; extra?: number; values: Map<string, number> };
 type Command = readonly [key: string, value?: number | undefined];
@@ -63,7 +63,7 @@ function service() {
 
 function open() {
   const { runs, system } = service();
-  return { runs, cluster: handCluster(system, {}, 3, {}, { host: hostAt(8) }) };
+  return { runs, cluster: handCluster(system) };
 }
 
 function watchOf(cluster: Cluster, read: string, input?: string) {

@@ -9,7 +9,8 @@ import { warningsOfNode } from '../../../runtime-node/machines/replicated-health
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { defined } from '../../support/defined.js';
-import { ALL, handCluster, hostAt, restart, type Cluster } from '../../core/replicated/cluster.js';
+import { ALL, handCluster, restart, type Cluster } from '../../core/replicated/cluster.js';
+import { clustersOfRelease } from '../../upgrades/machine-of-release.js';
 
 interface Command {
   set?: string;
@@ -61,9 +62,13 @@ const second = versionOf(2, toCents, first);
 const third = versionOf(3, rename, second);
 const thirdAlone = versionOf(3);
 
-function open(clusterVersion: 6 | 7 | 8 = 8) {
-  const more = { host: hostAt(clusterVersion) };
-  const cluster = handCluster(first, { snapshotAfterBytes: 1, partBytes: 100 }, 3, {}, more);
+const SMALL = { snapshotAfterBytes: 1, partBytes: 100 };
+const ofOldRelease = await clustersOfRelease(7);
+const open = () => driven(handCluster(first, SMALL));
+/** A migration of release 0.6.0 leaves the timers and calls as they are. */
+const openOld = () => driven(ofOldRelease(first, SMALL));
+
+function driven<Driven extends Cluster>(cluster: Driven) {
   /** As a client of the version that the cluster runs. */
   const send = (command: object) =>
     cluster.ask({ command, version: cluster.state(cluster.leader()).replica?.version ?? 1 });
@@ -76,11 +81,6 @@ function open(clusterVersion: 6 | 7 | 8 = 8) {
         restart(cluster, ALL, system);
         cluster.run(1_000);
       }
-    },
-    finalize() {
-      more.host = hostAt(8);
-      for (const node of ALL) cluster.begin({ host: { clusterVersion: 8 } }, node);
-      cluster.run(1_000);
     },
     warnings: (system: unknown) => warningsOfNode(defined(codeIn(system)), cluster.state(cluster.leader())),
   };
@@ -144,17 +144,19 @@ describe('a timer', () => {
     const all = after(after(after(first, 2), 3), 4);
     const inSteps = [after(first, 2), after(versionOf(2), 3), after(versionOf(3), 4), versionOf(4)];
 
-    for (const [clusterVersion, systems] of [
-      [8, inSteps],
-      [8, [all]],
-      [7, [all]],
-    ] as const) {
-      const cluster = open(clusterVersion);
+    for (const systems of [inSteps, [all]]) {
+      const cluster = open();
       cluster.set('timer');
       cluster.deploy(...systems);
 
       expect(booked(cluster)).toMatchObject([{ from }]);
     }
+    const old = openOld();
+    old.set('timer');
+    old.deploy(all);
+    old.convert(all);
+    old.run(2_000);
+    expect(booked(old)).toMatchObject([{ from }]);
   });
 
   it('is converted once if the leader stops between the batches, and a follower gets a snapshot', () => {
@@ -285,11 +287,12 @@ describe('a `migrateCommand` that throws', () => {
   });
 
   it('in a version that already runs leaves the timer until it is corrected', () => {
-    const cluster = open(7);
+    const cluster = openOld();
     cluster.set('timer');
     cluster.deploy(broken);
 
-    cluster.finalize();
+    cluster.convert(broken);
+    cluster.run(1_000);
     expect(cluster.state(1).replica?.failedUpgrade).toBeNull();
     cluster.deploy(versionOf(2));
     expect(booked(cluster)).toEqual([]);
@@ -299,23 +302,9 @@ describe('a `migrateCommand` that throws', () => {
   });
 });
 
-describe('while the upgrade from release 0.6.0 is pending', () => {
-  const agendaOf = (cluster: Cluster) => defined(cluster.state(1).replica?.service).agenda;
-
-  it('a migration leaves the rows as they are, and a timer is converted when it fires', () => {
-    const cluster = open(7);
-    cluster.set('timer');
-    const before = agendaOf(cluster);
-
-    cluster.deploy(second, third);
-
-    expect(agendaOf(cluster)).toEqual(before);
-    expect(cluster.warnings(third)).toEqual([expect.stringContaining('Keep `previous`')]);
-    expect(booked(cluster)).toEqual([{ cents: 700 }]);
-  });
-
-  it('the finalization converts what waits, and does not run `migrate` again', () => {
-    const cluster = open(7);
+describe('the timers and calls that a migration of release 0.6.0 has left', () => {
+  it('are converted at the start, and `migrate` does not run again', () => {
+    const cluster = openOld();
     const migrate = (old: { booked: unknown[] }) => ({ booked: [...old.booked, 'migrated'] });
     const newest = defineReplicated({
       ...first.definition,
@@ -328,20 +317,22 @@ describe('while the upgrade from release 0.6.0 is pending', () => {
     cluster.set('call');
     cluster.deploy(newest);
 
-    cluster.finalize();
+    cluster.convert(newest);
+    cluster.run(1_000);
     cluster.deploy(newest, thirdAlone);
     endCall(cluster, '5');
 
     expect(booked(cluster)).toMatchObject(['migrated', { cents: 700 }, { cents: 700 }]);
   });
 
-  it('a timer that is older than the definition gets a warning, and is kept for the versions that come back', () => {
-    const cluster = open(7);
+  it('get a warning if they are older than the definition, and are kept for the versions that come back', () => {
+    const cluster = openOld();
     const short = versionOf(3, rename);
     cluster.set('timer');
     cluster.deploy(third, short);
 
-    cluster.finalize();
+    cluster.convert(short);
+    cluster.run(1_000);
     expect(cluster.warnings(short)).toEqual([expect.stringContaining('lacks the versions that followed')]);
     cluster.deploy(third);
 
@@ -360,14 +351,11 @@ it('a cluster that is created during a rolling upgrade begins with the version t
   expect(ALL.map((node) => cluster.state(node).replica?.version)).toEqual([2, 2, 2]);
 });
 
-it.each([
-  ['each version', 8, { cents: 700 }],
-  ['only the newest version in an entry of release 0.5.0', 6, { cents: 7 }],
-] as const)('the command of an old client goes through %s', (_, clusterVersion, expected) => {
-  const cluster = open(clusterVersion);
+it('the command of an old client goes through each version', () => {
+  const cluster = open();
   cluster.deploy(third);
 
   cluster.ask({ command: { amount: 7 }, version: 1 });
 
-  expect(booked(cluster, 0)).toEqual([expected]);
+  expect(booked(cluster, 0)).toEqual([{ cents: 700 }]);
 });

@@ -8,10 +8,10 @@ import { defineEffect } from '../../../core/machine/effect.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
-import { finalizedCluster, map, restart } from '../../core/replicated/cluster.js';
+import { handCluster, map, restart } from '../../core/replicated/cluster.js';
 
 it('names a version that waits for other nodes, and then its failed migration', () => {
-  const cluster = finalizedCluster();
+  const cluster = handCluster();
   const next = defineReplicated({
     ...map.definition,
     version: 2,
@@ -46,7 +46,7 @@ it('names an effect whose call has failed', () => {
     effects: [pay],
     apply: (_, amount: number, context) => context.send(pay, amount),
   });
-  const cluster = finalizedCluster(shop, {}, 1);
+  const cluster = handCluster(shop, {}, 1);
   cluster.ask({ command: 5 });
   const warningsAfter = (ms: number) => {
     cluster.run(ms);

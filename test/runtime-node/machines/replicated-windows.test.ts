@@ -5,7 +5,6 @@ import { defineEffect } from '../../../core/machine/effect.js';
 import type { Result } from '../../../core/machine/target.js';
 import { runningAttempts } from '../../../core/replicated/calls.js';
 import { DEFAULT_LIMITS } from '../../../core/replicated/internal-limits.js';
-import { MAX_OPEN_CALLS } from '../../../core/replicated/limits.js';
 import { listStuck } from '../../../core/replicated/mending.js';
 import type { AttemptReport, Mend } from '../../../core/replicated/protocol.js';
 import type { Tuning } from '../../../core/replicated/state.js';
@@ -14,15 +13,7 @@ import { monotonicMs, wallMs } from '../../../core/machine/units.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
 import { long } from '../../support/tiers.js';
-import {
-  ALL,
-  done,
-  finalizedCluster,
-  handCluster,
-  hostAt,
-  restart,
-  type Cluster,
-} from '../../core/replicated/cluster.js';
+import { ALL, done, handCluster, restart, type Cluster } from '../../core/replicated/cluster.js';
 
 const effect = (name: string) =>
   defineEffect({
@@ -64,8 +55,7 @@ const service = defineReplicated({
   reads: { state: (state) => state },
 });
 
-const open = (tuning: Partial<Tuning> = {}, size = 3) =>
-  handCluster(service, tuning, size, {}, { host: hostAt(8) });
+const open = (tuning: Partial<Tuning> = {}, size = 3) => handCluster(service, tuning, size);
 const send = (cluster: Cluster, command: Command) => cluster.ask({ command });
 const stateOf = (cluster: Cluster) =>
   (cluster.ask({ read: 'state' }) as { value: typeof service.definition.initial }).value;
@@ -140,17 +130,6 @@ describe('the window of an effect', () => {
 
     expect(leadOf(cluster).calls).toHaveLength(DEFAULT_LIMITS.callWindow + 1);
     expect(inputs(cluster).at(-1)).toMatch(/^pay/);
-  });
-
-  it('is not used while the cluster may go back to release 0.6.0', () => {
-    const cluster = finalizedCluster(service, {}, 1);
-
-    expect(send(cluster, { type: 'call', to: 'hook', count: MAX_OPEN_CALLS + 1 })).toMatchObject({
-      code: 'limitReached',
-    });
-    expect(cluster.ask({ mend: { type: 'ResetClock' } })).toMatchObject({
-      reason: expect.stringContaining('upgrade finalize'),
-    });
   });
 
   long.it(

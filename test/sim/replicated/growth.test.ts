@@ -63,14 +63,12 @@ const files = (more: { maxBytes?: number; replyBytes?: number }) =>
     ...(more.maxBytes && { maxBytes: more.maxBytes }),
   });
 
-it('a command that every node refuses at a limit fails the run, also in a scenario of release 0.6.0', () => {
+it('a command that every node refuses at a limit fails the run', () => {
   const system = files({ replyBytes: 300_000 });
   const scenario = longRunOf(system, 2);
-  const { finalizedAtMs: _, ...released } = scenario.settings;
   const limit = expect.stringContaining('the limit is 262144');
 
   expect(runSystem(system, scenario).failure).toMatchObject({ property: WITHIN_LIMITS, detail: limit });
-  expect(runSystem(system, { ...scenario, settings: released }).failure?.property).toBe(WITHIN_LIMITS);
 });
 
 it('a full state gets a warning', () => {

@@ -80,7 +80,7 @@ it.each(SEEDS.slice(0, runs(20, 1)))(
     const system = replicatedSystem(codeIn(three()) as TestedCode, true);
     const storm = defined(
       SEEDS.map((i) => system.storm(100 * seed + i)).find(
-        ({ settings }) => settings.upgrades === 2 && settings.resultsAtMs === 0,
+        ({ settings }) => settings.upgrades === 2 && settings.pendingForMs !== undefined,
       ),
     );
 

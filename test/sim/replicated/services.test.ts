@@ -63,11 +63,7 @@ it.each(Array.from({ length: runs(30, 2) }, (_, i) => i + 1))(
       seed % 2 === 0 ? defineReplicated({ ...base, version: 2, previous: shop, migrate }) : shop,
     );
     const system = replicatedSystem(code as TestedCode, true);
-    const storm = system.storm(seed);
-    const { failure, verdict } = runSystem(system, {
-      ...storm,
-      settings: { ...storm.settings, resultsAtMs: 0 },
-    });
+    const { failure, verdict } = runSystem(system, system.storm(seed));
 
     expect(failure ?? verdict).toBe('valid');
   },

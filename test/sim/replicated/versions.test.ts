@@ -5,7 +5,7 @@ import { codeIn } from '../../../core/replicated/carried.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import type { TestedCode } from '../../../sim/replicated/definition.js';
 import { Oracle, stateAt } from '../../../sim/replicated/oracle.js';
-import { finalizedCluster, map as previous, restart } from '../../core/replicated/cluster.js';
+import { handCluster, map as previous, restart } from '../../core/replicated/cluster.js';
 import { defined } from '../../support/defined.js';
 
 const next = defineReplicated({
@@ -21,7 +21,7 @@ const next = defineReplicated({
 });
 
 it('the model begins with the old state if the first step that commits has a migration', () => {
-  const cluster = finalizedCluster(previous, {}, 1);
+  const cluster = handCluster(previous, {}, 1);
   restart(cluster, [1], next);
   cluster.run(1_000);
   const state = cluster.state(1);

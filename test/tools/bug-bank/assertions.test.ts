@@ -123,8 +123,9 @@ const WORKFLOW: Use = [
 const LEADER: Use = [
   'test/core/replicated/cluster.ts',
   `const apply = (state, count) => { for (let i = 0; i < count; i += 1) state.values.set('k' + i, 'x'.repeat(count)); };
-  const three = finalizedCluster(defineReplicated({ ...map.definition, apply }), { partBytes: 100, snapshotAfterBytes: 1 });
+  const three = handCluster(defineReplicated({ ...map.definition, apply }), { partBytes: 100, snapshotAfterBytes: 1 });
   three.ask({ read: 'count', seen: three.ask({ read: 'count', seen: '' }).tag, waitMs: 10 });
+  three.run(6_000);
   three.ask({ commands: [1, 100, 1], session: { id: 's', number: 1, since: 0 } });
   three.ask({ commands: [101, 1], session: { id: 's', number: 2, since: 0 } });
   three.interrupted = { interruptions: { commands: 0 } };

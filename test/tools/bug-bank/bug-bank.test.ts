@@ -19,6 +19,7 @@ import { MIGRATIONS } from './bugs/migrations.js';
 import { REPLICATED } from './bugs/replicated.js';
 import { REPLICATED_GROWTH } from './bugs/replicated-growth.js';
 import { REPLICATED_OPERATION } from './bugs/replicated-operation.js';
+import { REPLICATED_READERS } from './bugs/replicated-readers.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
 import { MEMORY_BY_TEST } from './bugs/memory.js';
@@ -78,6 +79,7 @@ const ALL = [
     REPLICATED,
     REPLICATED_GROWTH,
     REPLICATED_OPERATION,
+    REPLICATED_READERS,
     STOPPING_REQUESTS,
     SUPERVISION,
     SETTLING_BY_TEST,

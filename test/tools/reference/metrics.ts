@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { monotonicMs, wallMs } from '../../../core/machine/units.js';
 import { createReplicatedMachine } from '../../../core/replicated/machine.js';
+import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
 import { startServer, type SecurityFiles, type ServerOptions } from '../../../runtime-node/index.js';
 import { SILENT_LOG } from '../../../runtime-node/support/log.js';
 import { replicatedMetrics } from '../../../runtime-node/machines/replicated-health.js';
@@ -54,7 +55,8 @@ function replicatedRows(): string[][] {
     incarnation: '',
     stored: [],
   };
-  const { state } = createReplicatedMachine({ code: own, node: 1, founders: [] }).start(boot);
+  const host = { clusterVersion: CLUSTER_VERSION, heap: { limitBytes: 1 << 30 }, leastLimitMs: 0 } as const;
+  const { state } = createReplicatedMachine({ code: own, node: 1, founders: [], host }).start(boot);
   return replicatedMetrics(own, state).map(({ name, help }) => [code(name), escaped(help)]);
 }
 

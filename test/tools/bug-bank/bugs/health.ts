@@ -122,11 +122,6 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/replicated/node-health.test.ts': [
     bug(
-      'service-health-too-early',
-      'a service probes before the upgrade is finalized',
-      edit(OF_SERVICE, "!isInVersion(host.clusterVersion, 'nodeHealth')", 'false'),
-    ),
-    bug(
       'service-slow-leader-stays',
       'the slow leader of a service stays',
       edit(OF_SERVICE, '  relieve(work);\n', ''),

@@ -35,7 +35,7 @@ export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'small-follower-ignored',
       'a leader fills the heap of a follower',
-      edit(ROOM, 'heard?.heap === undefined', 'true'),
+      edit(ROOM, 'heard === undefined', 'true'),
     ),
     bug(
       'stopped-member-stays-full',

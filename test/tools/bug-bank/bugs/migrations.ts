@@ -12,11 +12,6 @@ export const MIGRATIONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/code.ts', 'leader === undefined && next !== code', 'next !== code'),
     ),
     bug(
-      'old-entry-converted-anew',
-      'an entry of release 0.5.0 gets another result than it had',
-      edit('core/replicated/code.ts', 'leader === undefined && next !== code', 'false'),
-    ),
-    bug(
       'timer-converted-twice',
       'a converted timer keeps its version',
       edit('core/replicated/agenda.ts', 'Math.max(version, convertedTo)', 'version'),
@@ -66,14 +61,9 @@ export const MIGRATIONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/converting.ts', 'next.version > from', 'false'),
     ),
     bug(
-      'converted-while-pending',
-      'a pending cluster stores what release 0.6.0 would convert again',
-      edit('core/replicated/migration.ts', 'tip, mayConvert(state))', 'tip, true)'),
-    ),
-    bug(
       'old-timers-stay',
-      'the finalization leaves the timers of release 0.6.0',
-      edit('core/replicated/migration.ts', 'hasOldAgenda(work, tip) ?', 'false ?'),
+      'the timers that release 0.6.0 has left stay unconverted',
+      edit('core/replicated/migration.ts', 'hasOldAgenda(tip) ?', 'false ?'),
     ),
     bug(
       'gap-of-versions-closed',

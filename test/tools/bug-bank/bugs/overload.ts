@@ -273,10 +273,5 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       'new reads use up the room of those that have waited',
       edit('core/replicated/reads.ts', '  work.answeredBytes = 0;\n', ''),
     ),
-    bug(
-      'replicated-old-trace-limited',
-      'the limit on answers changes the turns of release 0.6.0',
-      edit('core/replicated/read-answers.ts', " && hasFeature(work, 'selectiveWatches')", ''),
-    ),
   ],
 };

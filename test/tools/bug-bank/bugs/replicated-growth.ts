@@ -20,7 +20,7 @@ export const REPLICATED_GROWTH: Readonly<Record<string, readonly Bug[]>> = {
       'a watch misses a value that changes back within a heartbeat',
       core(
         'watches',
-        'if (reading?.uses !== undefined) markStale(work);',
+        'if (reading !== undefined) markStale(work);',
         'if (leadOf(work).watched.basis === undefined) markStale(work);',
       ),
     ),
@@ -47,7 +47,7 @@ export const REPLICATED_GROWTH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-long-watch-given-up',
       'a follower gives up a watch that waits for long',
-      core('requests', 'work.now.monotonic + waitMs', 'work.now.monotonic'),
+      core('requests', 'work.now.monotonic + longWaitMsOf(request)', 'work.now.monotonic'),
     ),
   ],
   'test/runtime-node/machines/replicated-windows.test.ts': [

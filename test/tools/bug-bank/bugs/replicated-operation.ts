@@ -52,11 +52,6 @@ export const REPLICATED_OPERATION: Readonly<Record<string, readonly Bug[]>> = {
       'the marks of former members stay',
       edit('core/replicated/older-copy.ts', 'isMember(config, member)', 'config !== undefined'),
     ),
-    bug(
-      'replicated-marks-before-finalization',
-      'marks are sent during a pending upgrade',
-      edit('core/replicated/older-copy.ts', "!isInVersion(host.clusterVersion, 'folderMarks')", 'false'),
-    ),
   ],
   'test/core/recovery/replicated.test.ts': [
     bug(

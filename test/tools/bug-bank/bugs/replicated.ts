@@ -18,7 +18,11 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-retry-applied',
       'a retry is applied again',
-      edit('core/replicated/replica.ts', 'last.number === known?.number', 'false'),
+      edit(
+        'core/replicated/deciding.ts',
+        'const last = known && lastRequestOf',
+        'const last = undefined && lastRequestOf',
+      ),
     ),
     bug(
       'replicated-forgotten-applied',
@@ -69,11 +73,6 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       'replicated-leader-clock',
       "the leader's clock alone sets the time",
       edit('core/replicated/clocks.ts', 'member === self', 'true'),
-    ),
-    bug(
-      'replicated-replay-unchecked',
-      'changed code rewrites acknowledged commands at a start',
-      edit('core/replicated/machine.ts', 'applied?.index === work.state.applied', 'applied?.index === -1'),
     ),
     bug(
       'replicated-no-reserve',
@@ -138,11 +137,6 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/migration.ts', 'service.staged.rows.size > 0', 'false'),
     ),
     bug(
-      'replicated-upgraded-is-strict',
-      'a cluster of release 0.5.0 gets the new limits',
-      edit('core/replicated/results.ts', 'before.now > 0', 'false'),
-    ),
-    bug(
       'replicated-shape-only-at-start',
       'a node with another shape joins',
       edit('core/replicated/machine.ts', '!== before?.replica?.service?.shape', '&& before === undefined'),
@@ -195,21 +189,6 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       'replicated-changes-unbounded',
       'a command writes more than a frame holds',
       edit('core/replicated/context.ts', 'bytes <= MAX_ASK_BYTES', 'true'),
-    ),
-    bug(
-      'replicated-results-early',
-      'a pending upgrade writes results',
-      edit('core/replicated/leading.ts', "isInVersion(host.clusterVersion, 'replicatedResults')", 'true'),
-    ),
-    bug(
-      'replicated-old-entry-late',
-      'an entry of release 0.5.0 runs after results',
-      edit('core/replicated/replica.ts', 'before.service !== undefined', 'false'),
-    ),
-    bug(
-      'replicated-old-entries-stay',
-      'a start after the upgrade still runs old commands',
-      edit('core/replicated/snapshots.ts', 'last.service === undefined &&', 'false &&'),
     ),
     bug(
       'replicated-dropped-key-runs',
@@ -320,11 +299,6 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       'a late failure ends a newer attempt',
       edit('core/replicated/calls.ts', ' && open.failures === failures', ''),
     ),
-    bug(
-      'replicated-calls-unbounded',
-      'any number of calls are open',
-      edit('core/replicated/context.ts', '>= MAX_OPEN_CALLS', '< 0'),
-    ),
   ],
   'test/core/replicated/reads.test.ts': [
     bug(
@@ -335,12 +309,12 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-watch-sleeps',
       'a command wakes no watch',
-      edit('core/replicated/watches.ts', 'watch.index < applied :', 'false :'),
+      edit('core/replicated/watches.ts', 'watch.readsTime || watch.isStale === true', 'watch.readsTime'),
     ),
     bug(
       'replicated-watch-without-time',
       'the time wakes no watch',
-      edit('core/replicated/watches.ts', '(watch.readsTime || (', '(false || ('),
+      edit('core/replicated/watches.ts', '(watch.readsTime || ', '(false || '),
     ),
     bug(
       'replicated-watches-unbounded',
@@ -399,7 +373,11 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-key-loses-user',
       'a follower forwards a key without its user',
-      edit('core/replicated/requests.ts', " || 'idempotencyKey' in request", ''),
+      edit(
+        'core/replicated/requests.ts',
+        'if (caller !== undefined)',
+        'if (caller !== undefined && leader === self)',
+      ),
     ),
     bug(
       'replicated-user-key-forgotten',

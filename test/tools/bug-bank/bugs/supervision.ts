@@ -76,11 +76,7 @@ export const SUPERVISION: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'untrusted-command-refused',
       'a correct command fails after the stop of another',
-      edit(
-        'core/replicated/proposing.ts',
-        "if (declined === 'untrusted') return refuseQueue(work, UNTRUSTED);",
-        '',
-      ),
+      edit('core/replicated/proposing.ts', "if (declined === 'untrusted') return declined;", ''),
     ),
     bug(
       'untrusted-migration-fails',
