@@ -14,6 +14,7 @@ import type { Interrupted } from '../../core/replicated/time-limits.js';
 import { CLUSTER_VERSION, type ClusterVersion } from '../../core/versions/cluster-version.js';
 import { LASTING_ONE_OF } from '../faults/lasting-of-servers.js';
 import { LASTING_PROFILE } from '../faults/lasting-storms.js';
+import { withoutLowDisk } from '../scenario/migrations/faults.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { failureOptionsOf } from '../system/accept.js';
 import { namesIn } from '../system/checks.js';
@@ -36,6 +37,7 @@ import {
 import { drawCommand, drawnReads, SEEDS } from './draw.js';
 import { earlierVersions, versionsOfRun } from './history.js';
 import { beginReplicated } from './hooks.js';
+import { withCurrentSettings } from './migrations/scenario.js';
 import { withoutClocks } from './model.js';
 import { simulatedMember } from './orders.js';
 import { scriptedStorms, timeOfNext, withClock } from './script.js';
@@ -137,7 +139,13 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     sometimes: namesIn(definition.sometimes),
     sizes: [1, 3, 5],
     isState: isPartKey,
-    rules: { ...base.rules, hasSchedules: false, hasArrivals: false, orders: () => 'members' },
+    rules: {
+      ...base.rules,
+      hasSchedules: false,
+      hasArrivals: false,
+      orders: () => 'members',
+      migrate: (scenario) => withCurrentSettings(withoutLowDisk(scenario)),
+    },
     storm: (seed) => withMemberChanges(withUpgrade(base.storm(seed))),
     sweepStorm(seed) {
       // A program may copy the system, and give it storms of its own.
