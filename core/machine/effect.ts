@@ -9,7 +9,6 @@ import {
   withFields,
 } from './definition-fields.js';
 import { ANY, refuseUnknown, REQUIRED, type Known } from './known-options.js';
-import { OF_THIS_RELEASE } from './release.js';
 import type { Target } from './target.js';
 import { FLAG, FUNCTION, isRecord, mustBe, NUMBER, TEXT } from './value-checks.js';
 
@@ -105,7 +104,7 @@ export const MAX_PAUSE_MS = 86_400_000;
 
 const KEY_CHOICE =
   'Write `idempotencyKey: { from: (input) => … }` with a text that names the action, such as the number of an invoice. ' +
-  "Or write `idempotencyKey: 'perCall'`: each call then has its own key, as before release 0.8.0, and may act again after a restore";
+  "Or write `idempotencyKey: 'perCall'`: each call then has its own key, and may act again after a restore";
 const NAMED_KEY = withFields({ from: FUNCTION, [REQUIRED]: ['from'] });
 const PER_CALL = mustBe("{ from } or 'perCall'", (given) => given === 'perCall', KEY_CHOICE);
 
@@ -136,8 +135,6 @@ export function defineEffect<In, Out, Fake>(
   if (problem !== undefined) throw new TypeError(`defineEffect ${JSON.stringify(given.name)}: ${problem}`);
   const effect: Effect<In, Out, Fake> = {
     ...given,
-    // A node of an earlier release would ignore the key. This mark makes it refuse the effect.
-    ...(namesItsKey(given) && OF_THIS_RELEASE),
     kind: 'effect',
     within(ms) {
       if (!(ms >= 1 && ms <= Number.MAX_SAFE_INTEGER / 2))

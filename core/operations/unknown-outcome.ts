@@ -14,11 +14,11 @@ interface Failure {
 }
 
 /**
- * How releases up to 0.2.0 worded an unknown outcome. A message that a script throws ends with its line number, so it cannot
+ * The other reasons that leave the outcome unknown. A message that a script throws ends with its line number, so it cannot
  * imitate these words.
  */
-const EARLIER_WORDS =
-  /^whether the transaction was committed (?!.* line \d+$)|is not known: retry it (?:later|with the same operation id)$|^this node is stopping$/s;
+const OTHER_WORDS =
+  /^whether the transaction was committed (?!.* line \d+$)|is not known: retry it with the same operation id$|^this node is stopping$/s;
 
 /** Ends the reason of an operation with an id, whose repetition is safe and tells the outcome. */
 export const UNKNOWN_UNTIL_RETRIED =
@@ -50,7 +50,7 @@ export function withoutOutcome(reason: string): string {
 /** Whether the answer to a script or a whole batch leaves its outcome unknown. After any other failure nothing was done. */
 export function isUnknownOutcome({ code, reason = '' }: Failure): boolean {
   if (code !== KeyValueCode.errored && code !== KeyValueCode.mustRetry) return false;
-  return reason.endsWith(UNKNOWN_OUTCOME) || EARLIER_WORDS.test(reason);
+  return reason.endsWith(UNKNOWN_OUTCOME) || OTHER_WORDS.test(reason);
 }
 
 /** Whether a single write was refused for certain. A failure that does not say so may have taken effect. */

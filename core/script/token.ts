@@ -37,7 +37,7 @@ export const KEYWORDS = [
   ...['found', 'not', 'at', 'as', 'of', 'scan', 'escan', 'by', 'bucket', 'prefix', 'switch', 'case'],
 ] as const;
 
-/** Whether a keyword may also be used as a name. Scripts for release 0.1.0 may use these words so. */
+/** Whether a keyword may also be used as a name. */
 export function isUnreserved({ symbol }: Token): boolean {
   return symbol === 'switch' || symbol === 'case';
 }

@@ -2,7 +2,7 @@
 
 import { readValue } from '../../core/data/tagged-json.js';
 import { KEEP_ALIVE_MS, type StreamItem, type StreamRequest } from '../protocol/subscription-stream.js';
-import { ATTEMPT_MS, codeOf, isFinal, messageIn, pathOf, refusal, type Nodes } from './requests.js';
+import { ATTEMPT_MS, codeOf, isFinal, messageIn, refusal, type Nodes } from './requests.js';
 
 export interface StreamListener {
   /** @param length the length of the item's text. */
@@ -11,8 +11,8 @@ export interface StreamListener {
   heard(): void;
 }
 
-/** `old`: the node has no such route. An error is a refusal of the whole stream. */
-export type StreamEnd = 'closed' | 'broken' | 'old' | Error;
+/** An error is a refusal of the whole stream. */
+export type StreamEnd = 'closed' | 'broken' | Error;
 
 export interface OpenStream {
   readonly ended: Promise<StreamEnd>;
@@ -22,8 +22,7 @@ export interface OpenStream {
 }
 
 const SILENCE_MS = KEEP_ALIVE_MS + ATTEMPT_MS;
-/** The path has a query, because nodes of earlier releases send CORS headers with their refusal only for a path that has one. */
-const PATH = pathOf('events', { stream: 'true' });
+const PATH = '/v1/entity-events';
 
 export function openStream(nodes: Nodes, request: StreamRequest, listener: StreamListener): OpenStream {
   const aborter = new AbortController();
@@ -37,7 +36,6 @@ export function openStream(nodes: Nodes, request: StreamRequest, listener: Strea
 
   async function read(): Promise<StreamEnd> {
     const answer = await response;
-    if (answer.status === 404 || answer.status === 405) return 'old';
     if (isFinal(answer.status)) return refusal(answer.status, messageIn(await answer.text()));
     if (answer.status !== 200 || answer.body === null) return 'broken';
     const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();

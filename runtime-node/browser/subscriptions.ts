@@ -7,7 +7,7 @@
 
 import { followEvents, type EventPage, type PublishedEvent } from '../protocol/entity-pages.js';
 import { MAX_SUBSCRIPTIONS, type StreamItem } from '../protocol/subscription-stream.js';
-import { codeOf, failure, isFinal, pathOf, pause, refusal, type Nodes } from './requests.js';
+import { failure, isFinal, pause, refusal, type Nodes } from './requests.js';
 import { openStream, type StreamEnd } from './stream.js';
 
 export interface Wanted {
@@ -26,8 +26,6 @@ interface Subscription extends Omit<Wanted, 'after'> {
   length: number;
   takenAt: number;
   isOver: boolean;
-  /** Whether the subscription has its own request in progress. */
-  isPolling: boolean;
   /** Wakes the subscription's reader. Set only while the reader waits for the next page. */
   wake: (() => void) | undefined;
 }
@@ -40,8 +38,6 @@ const GATHER_MS = 20;
 /** How long a stream stays open after a subscription has left it, or after its node could not serve one of the subscriptions. */
 const LEAVE_MS = 1_000;
 const PAUSE_MS = 200;
-/** After meeting a node without streams, each subscription polls with its own requests for this long. */
-const POLL_MS = 30_000;
 
 export function createSubscriptions(
   nodes: Nodes,
@@ -52,13 +48,9 @@ export function createSubscriptions(
   /** Replaces the open stream after about `ms` milliseconds. */
   let reopen: ((ms: number) => void) | undefined;
   let isRunning = false;
-  let pollsUntil = -Infinity;
 
-  const isWanted = ({ isOver, isPolling, length, wake, takenAt }: Subscription): boolean =>
-    !isOver &&
-    !isPolling &&
-    length < MAX_UNREAD_LENGTH &&
-    (wake !== undefined || performance.now() - takenAt < IDLE_MS);
+  const isWanted = ({ isOver, length, wake, takenAt }: Subscription): boolean =>
+    !isOver && length < MAX_UNREAD_LENGTH && (wake !== undefined || performance.now() - takenAt < IDLE_MS);
 
   function give(subscription: Subscription, page: EventPage | Error): void {
     subscription.pages.push(page);
@@ -132,37 +124,23 @@ export function createSubscriptions(
 
   async function run(): Promise<void> {
     isRunning = true;
-    for (let end: StreamEnd = 'closed'; end !== 'old';) {
+    for (let end: StreamEnd = 'closed'; ;) {
       await pause(end === 'broken' ? PAUSE_MS * Math.random() : GATHER_MS);
       const members = [...all].filter(isWanted);
       if (members.length === 0) return void (isRunning = false);
       end = await streamOnce(members);
     }
-    isRunning = false;
-    pollsUntil = performance.now() + POLL_MS;
-    for (const { wake } of all) wake?.();
   }
 
   /** Returns undefined if there is no page yet. */
   async function nextPage(subscription: Subscription): Promise<EventPage | undefined> {
-    const { name, id, after, signal, pages } = subscription;
+    const { signal, pages } = subscription;
     if (signal?.aborted === true) throw failure('cancelled', 'cancelled by the caller');
     subscription.takenAt = performance.now();
     const page = pages.shift();
     if (page instanceof Error) throw page;
     if (page !== undefined) return page;
     subscription.length = 0;
-    if (performance.now() < pollsUntil) {
-      subscription.isPolling = true;
-      await nodes
-        .request<EventPage>({ path: pathOf('events', { name, id, after: `${after ?? ''}` }), signal })
-        .then(
-          (polled) => give(subscription, polled),
-          (error: Error) => codeOf(error) !== 'unavailable' && give(subscription, error),
-        );
-      subscription.isPolling = false;
-      return undefined;
-    }
     const woken = new Promise<void>((wake) => (subscription.wake = wake));
     if (!isRunning) void run();
     else if (!streamed.has(subscription)) reopen?.(0);
@@ -186,7 +164,6 @@ export function createSubscriptions(
       length: 0,
       takenAt: 0,
       isOver: false,
-      isPolling: false,
       wake: undefined,
     };
     const end = (): void => {

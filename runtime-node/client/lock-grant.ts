@@ -58,7 +58,7 @@ export async function askForGrant(
   const claim = randomNumber();
   const suspendedBefore = suspendedMs();
   const { answer, startedAt } = await send({ type: 'AcquireLock', ...target, expiresMs, claim });
-  // Without a claim, a repeated answer does not say what was granted, and no answer of an earlier release does. A named owner may
+  // Without a claim, a repeated answer does not say what was granted, and no answer of release 0.7.0 does. A named owner may
   // then have held the lock, and got no new lease.
   const { code, fencingToken, grantedMs = isNamed ? -Infinity : expiresMs, isClaimed } = answer;
   // Without a new lease, the lock belongs to another holder with the same name, who can release it at any time.

@@ -35,8 +35,7 @@ export async function askStatus(
 function judge({ status, fields }: AdminResponse): Judgement<ServerStatus> {
   if (status === 404)
     return {
-      reason:
-        'this server has no status. For a machine of your own, ask /readyz; for a replicated service of release 0.5.0, use `wavetank members`',
+      reason: 'this server has no status. For a machine of your own, ask /readyz',
     };
   if (status !== 200) return {};
   if (typeof fields?.['node'] === 'number' && Array.isArray(fields['groups']))

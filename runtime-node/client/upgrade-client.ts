@@ -3,7 +3,7 @@
  * is skipped.
  */
 
-import { CLUSTER_VERSION, FIRST_CLUSTER_VERSION, releaseOf } from '../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION, releaseOf } from '../../core/versions/cluster-version.js';
 import type { ChangeAnswer, UpgradeReport } from '../support/member-answers.js';
 import { type ClusterRequest, type ClusterResult, askCluster, judgeOutcome } from './cluster-client.js';
 import { refusedAnswer } from '../protocol/retention-answers.js';
@@ -34,9 +34,8 @@ function askCurrentNode<Answer extends ChangeAnswer>(
 ): Promise<ClusterResult<Answer>> {
   const old = new Set<string>();
   return askCluster<Answer>(ask, { method, path, body: method === 'POST' ? {} : undefined }, (response) => {
-    const { endpoint, status, fields } = response;
-    const newest =
-      status === 404 ? FIRST_CLUSTER_VERSION : Number(fields?.['newestVersion'] ?? CLUSTER_VERSION);
+    const { endpoint, fields } = response;
+    const newest = Number(fields?.['newestVersion'] ?? CLUSTER_VERSION);
     if (newest >= CLUSTER_VERSION) return judgeOutcome(response);
     old.add(endpoint);
     if (!ask.endpoints.every((one) => old.has(one))) return { reason: `it runs ${releaseOf(newest)}` };

@@ -14,7 +14,7 @@ export interface ServerStatus {
   readonly dataFolder: string;
   readonly clientAddress: string;
   readonly peerAddress: string;
-  /** The number of threads that may have partitions. Absent from release 0.1.0. */
+  /** The number of threads that may have partitions. */
   readonly threads?: number;
   readonly voters: readonly number[];
   /** Which cluster the data folder belongs to, and what the node waits for; absent from nodes that do not check it. */
@@ -23,9 +23,9 @@ export interface ServerStatus {
   readonly groups: readonly GroupStatus[];
   /** Absent while the node starts. */
   readonly clock?: ClockStatus;
-  /** The cluster version, which decides the formats in use. Absent while the node starts, and from the first release. */
+  /** The cluster version, which decides the formats in use. Absent while the node starts. */
   readonly clusterVersion?: number;
-  /** The version of the node's partition map; 0 if the cluster uses neither key ranges nor replica placement. Absent from release 0.1.0. */
+  /** The version of the node's partition map; 0 if the cluster uses neither key ranges nor replica placement. */
   readonly mapVersion?: number;
   /** Why the node takes no requests now; absent when it does. */
   readonly notReady?: string;

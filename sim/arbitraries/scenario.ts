@@ -1,7 +1,7 @@
 /** The parts of a scenario for fast-check. */
 
 import fc, { type Arbitrary } from 'fast-check';
-import type { Decisions, NetworkSettings, WorkloadSettings } from '../scenario/scenario.js';
+import type { NetworkSettings, WorkloadSettings } from '../scenario/scenario.js';
 
 /**
  * An arbitrary of networks that delay, lose, repeat and damage messages.
@@ -45,37 +45,5 @@ export function workload({
     clientTimeoutMs: fc.integer({ min: 100, max: 2_000 }),
     giveUpChance: fc.constantFrom(0, 20_000),
     skip: fc.constant([]),
-  });
-}
-
-/**
- * An arbitrary of explicit delays and losses for single messages of these kinds, between the nodes of a cluster.
- *
- * @example fc.assert(fc.property(decisions({ nodes: 3, kinds: ['Append'] }), ({ list }) => list.every(({ to }) => to <= 3)))
- */
-export function decisions({
-  nodes,
-  kinds,
-  maxLength = 20,
-}: {
-  readonly nodes: number;
-  readonly kinds: readonly string[];
-  readonly maxLength?: number;
-}): Arbitrary<Decisions> {
-  const decision = fc
-    .record({
-      from: fc.integer({ min: 1, max: nodes }),
-      step: fc.integer({ min: 1, max: nodes - 1 }),
-      kind: fc.constantFrom(...kinds),
-      nth: fc.integer({ min: 1, max: 30 }),
-      arriveUs: fc.array(fc.integer({ min: 0, max: 1_000_000 }), { maxLength: 2 }),
-    })
-    .map(({ step, ...rest }) => ({ ...rest, to: 1 + ((rest.from - 1 + step) % nodes) }));
-  return fc.record({
-    delayUs: fc.integer({ min: 0, max: 20_000 }),
-    list: fc.uniqueArray(decision, {
-      maxLength,
-      selector: ({ from, to, kind, nth }) => `${from}>${to} ${kind} ${nth}`,
-    }),
   });
 }

@@ -102,7 +102,3 @@ export function alwaysHolds<State>(name: string, holds: (state: State) => boolea
 export function sometimesHolds<State>(name: string, holds: (state: State) => boolean): Sometimes<State> {
   return { type: 'Sometimes', name, holds };
 }
-
-export function eventuallyHolds<State>(name: string, holds: (state: State) => boolean): Eventually<State> {
-  return { type: 'Eventually', name, holds };
-}

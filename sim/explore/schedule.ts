@@ -70,19 +70,3 @@ export function follow<State, Action>(
   }
   return { states, actions, stuck: undefined };
 }
-
-/**
- * The same model, starting in the state after these steps. This explores deep states from one that is known to be reachable.
- *
- * @throws Error when the steps cannot be taken.
- */
-export function startAfter<State, Action>(
-  model: StateModel<State, Action>,
-  steps: readonly string[],
-): StateModel<State, Action> {
-  const { states, stuck } = follow(model, steps);
-  if (stuck !== undefined) {
-    throw new Error(`the step "${stuck.step}" cannot be taken; possible are: ${stuck.possible.join('; ')}`);
-  }
-  return { ...model, initial: states.slice(-1) };
-}

@@ -96,21 +96,6 @@ export interface Shrunk<S> {
 /** With no more faults than this, a new search in short runs is not worth its cost. */
 const FEW_FAULTS = 3;
 
-/**
- * Makes a failing scenario small.
- *
- * @param fails must be a function of the candidate alone.
- * @returns undefined when the scenario does not fail.
- */
-export function shrink<S>(
-  scenario: Scenario<S>,
-  fails: Fails<S>,
-  options: ShrinkOptions<S> = {},
-): Shrunk<S> | undefined {
-  const first = fails(scenario);
-  return first && shrinkBy(scenario, first, fails, options);
-}
-
 /** The operations that a strategy of shrinking can use. */
 interface Search<S> {
   readonly hand: Hand<S> & { readonly failure: Found };
@@ -121,8 +106,11 @@ interface Search<S> {
 }
 
 /**
- * As `shrink`, for a scenario whose failure is known. @param strategy may return the size before shrinking, if it knows it more
- * exactly.
+ * Makes a failing scenario small.
+ *
+ * @param first the scenario's failure.
+ * @param fails must be a function of the candidate alone.
+ * @param strategy may return the size before shrinking, if it knows it more exactly.
  */
 export function shrinkBy<S>(
   scenario: Scenario<S>,

@@ -13,7 +13,6 @@ import type { NodeOptions } from '../../core/settings/options.js';
 import { STORE_SYSTEM } from '../system/forms.js';
 import { runSystem, type Report } from '../system/run.js';
 import type { System } from '../system/system.js';
-import type { TraceLine } from '../trace/record.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { checkingWaits } from './check/waiting-rules.js';
 import { APPEND_GOALS, MUST_REACH } from './check/raft/coverage-points.js';
@@ -30,7 +29,6 @@ import type { KeyValueScenario, KeyValueSettings } from './settings.js';
 import { hostedIn, withEntities } from './side-clients/entities.js';
 import { smallerKeyValue } from './smaller.js';
 import { createThreadedNode } from './threads/machine.js';
-import { createRecorder } from './trace/node-notation.js';
 
 /** The store as a system of the simulator. */
 export type KeyValueSystem = System<
@@ -54,16 +52,6 @@ export interface KeyValueRunOptions {
 export function run(scenario: KeyValueScenario, options: KeyValueRunOptions = {}): Report {
   const { observer, machineOf } = options;
   return runSystem(keyValueSystem(machineOf), scenario, observer === undefined ? {} : { observer });
-}
-
-/** Runs a scenario and records its trace, which is slower. The report is the same as that of `run`. */
-export function recordRun(
-  scenario: KeyValueScenario,
-  options: Omit<KeyValueRunOptions, 'observer'> = {},
-): { readonly report: Report; readonly lines: readonly TraceLine[] } {
-  const lines: TraceLine[] = [];
-  const report = run(scenario, { ...options, observer: (nowUs) => createRecorder(lines, nowUs) });
-  return { report, lines };
 }
 
 /** Makes the store as a system. `makeMachine` replaces `createNode`, for instance to test a changed node. */

@@ -43,8 +43,6 @@ import { withSweepStorm } from './sweep-storm.js';
 import type { System, Variant } from './system.js';
 import { createAnswerProbe } from './who-answers.js';
 
-export type { ClientsOf };
-
 /**
  * The key that marks a scenario to be run without the checks that steps are pure. It is a symbol, so that no scenario saved as
  * JSON can turn the checks off.

@@ -1,6 +1,6 @@
 /**
  * Finds the form of a system or a trace. Only this file reads the `ToolHints` of a system, and a test checks
- * that. They stay members of the system, because released programs copy systems and replace them.
+ * that. They are members of the system, so that a copy of it keeps them.
  */
 
 import { inUnits, OF_NODES, type Wording } from '../scenario/wording.js';

@@ -86,11 +86,7 @@ export interface LeftOut {
   readonly isCheck: boolean;
 }
 
-/**
- * Optional members by which Wavetank's own kinds of system guide sweeps, shrinking and reports. They are public only because an
- * earlier release had them in `System`.
- * @opaque
- */
+/** Optional members by which Wavetank's own kinds of system guide sweeps, shrinking and reports. @opaque */
 export interface ToolHints<Settings, State, Message, Request, Answer, Stored> {
   /**
    * The steps of a sweep, of shrinking and of the page that this system does in its own way. Each tool declares its hooks, and all
@@ -120,86 +116,38 @@ export interface ToolHints<Settings, State, Message, Request, Answer, Stored> {
     runner: CheckRunner,
     scenario: Scenario<Settings>,
   ) => MachineOf<State, Message, Request, Answer, Stored>;
-  /**
-   * The scenario of a seed in `wavetank sim`, if that differs from the result of `storm`.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** The scenario of a seed in `wavetank sim`, if that differs from the result of `storm`. */
   readonly sweepStorm?: ((seed: number) => Scenario<Settings>) | undefined;
-  /**
-   * Further kinds of scenario, among which a guided sweep chooses too; absent for none.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** Further kinds of scenario, among which a guided sweep chooses too; absent for none. */
   readonly flavours?: readonly ((seed: number) => Scenario<Settings>)[];
-  /**
-   * A sweep begins with one run of this profile, which has no faults.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** A sweep begins with one run of this profile, which has no faults. */
   readonly firstProfile?: string;
-  /**
-   * The same machines without the checks of every step, which take most of the time; for the many runs of a shrinker.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** The same machines without the checks of every step, which take most of the time; for the many runs of a shrinker. */
   readonly uncheckedMachineOf?: (
     scenario: Scenario<Settings>,
   ) => MachineOf<State, Message, Request, Answer, Stored>;
-  /**
-   * An equal scenario, in whose run states are not frozen and no step is taken again. All other checks stay.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** An equal scenario, in whose run states are not frozen and no step is taken again. All other checks stay. */
   readonly withoutPurityChecks?: <Any>(scenario: Scenario<Any>) => Scenario<Any>;
-  /**
-   * Much smaller scenarios under other seeds, the cheapest first. Shrinking goes on from the first that fails in the same way.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** Much smaller scenarios under other seeds, the cheapest first. Shrinking goes on from the first that fails in the same way. */
   readonly smallStorms?: (scenario: Scenario<Settings>) => Iterable<Scenario<Settings>>;
-  /**
-   * For the budget of shrinking: what a step or a start costs beyond its events, in events.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** For the budget of shrinking: what a step or a start costs beyond its events, in events. */
   readonly extraWork?: (step: Step<unknown, unknown>, isStart: boolean) => number;
-  /**
-   * Wraps a whole run, for instance to set up guards and remove them afterwards.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** Wraps a whole run, for instance to set up guards and remove them afterwards. */
   readonly surround?: <Result>(run: () => Result) => Result;
-  /**
-   * A different trace adapter than `subject`, for a scenario that runs a different machine.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** A different trace adapter than `subject`, for a scenario that runs a different machine. */
   readonly subjectFor?: (scenario: Scenario<Settings>) => SystemSubject | undefined;
-  /**
-   * Lines for the summary of a sweep, from the number of seeds that reached each feature.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** Lines for the summary of a sweep, from the number of seeds that reached each feature. */
   readonly remarks?: (reached: Readonly<Record<string, number>>) => readonly string[];
   /**
    * Runs `work` under the real-time limit that stops endless loops in user code. It is set only if nested calls are free. A run
    * then takes many steps under one call. If that call is interrupted, the run begins again with a limit for each step.
-   *
-   * @deprecated Only for the tools of Wavetank.
    */
   readonly timeLimit?: ((work: () => void) => boolean) | undefined;
-  /**
-   * A simpler system that `explore` takes instead, where this one has too many states.
-   *
-   * @deprecated Only for the tools of Wavetank.
-   */
+  /** A simpler system that `explore` takes instead, where this one has too many states. */
   readonly abstraction?: AnySystem;
   /**
    * Whether the record with this key lies in the state store, and not in the log. By default only the cold records do, which are
    * read on demand.
-   *
-   * @deprecated Only for the tools of Wavetank.
    */
   readonly isState?: (key: string) => boolean;
 }

@@ -7,8 +7,6 @@ import { LOOKS } from './debugger/looks.js';
 import { MOVES } from './debugger/moves.js';
 import { refuses, shows, type Answer, type DebuggerCommand, type Session } from './debugger/session.js';
 
-export { openSession, type Answer, type Session } from './debugger/session.js';
-
 const HELP: DebuggerCommand = {
   names: ['help', 'h', '?'],
   usage: '[COMMAND]',

@@ -47,10 +47,6 @@ export interface TraceSubject {
    * of `note`.
    */
   notesOf?(state: unknown, withoutSessions?: boolean): readonly string[];
-  /** @deprecated Failure reports no longer call it. They read the statements from the connections. */
-  readonly createSessionRows?: () => (state: unknown) => readonly SessionRow[];
-  /** @deprecated Failure reports no longer call it. They read the messages from the connections. */
-  readonly createMessageWords?: () => (message: unknown) => string;
   /** Builds machines that make the same run, but record more detail and are slower. They are used to make a failure report. */
   readonly tellingMachineOf?: (scenario: Scenario) => (node: number) => AnyMachine;
   /** Describes the data that a crash in this state loses. `isCutOff` says whether the disk had writes under way. */
@@ -135,16 +131,6 @@ export interface CommandSubject extends TraceSubject {
 
 /** The adapter that a system supplies, so that its runs can be recorded and inspected. @opaque */
 export type SystemSubject = TraceSubject & TraceWriter;
-
-/** The result of the deprecated `createSessionRows`. */
-export interface SessionRow {
-  readonly who: string;
-  readonly parts: readonly string[];
-  readonly transaction: string | undefined;
-  readonly isOpen: boolean;
-  readonly isStatement: boolean;
-  readonly isFault?: boolean;
-}
 
 export interface StateField {
   readonly name: string;

@@ -96,13 +96,6 @@ export function lastOfNode(timeline: Timeline, node: number, n: number): Moment 
   return at === 0 ? undefined : momentAt(timeline, lines[at - 1] as number);
 }
 
-/** The first line of a node after line `n`; undefined when it has none. */
-export function nextOfNode(timeline: Timeline, node: number, n: number): Moment | undefined {
-  const lines = timeline.linesOf.get(node) ?? [];
-  const next = lines[countUpTo(lines, n)];
-  return next === undefined ? undefined : momentAt(timeline, next);
-}
-
 /** The state of a node after line `n`; undefined while it is down. */
 export function stateAt(timeline: Timeline, node: number, n: number): unknown {
   return lastOfNode(timeline, node, n)?.after;

@@ -99,7 +99,7 @@ it('sixty subscriptions share a stream, and get each event once through crashes 
 });
 
 it('subscriptions work with the nodes of the last release, and through their upgrade', async () => {
-  const { cluster, methods, subscribe, publish, arrived } = await start(releaseProgram(3));
+  const { cluster, methods, subscribe, publish, arrived } = await start(releaseProgram(8));
   await subscribe(3);
   await publish();
   await arrived();
@@ -113,5 +113,5 @@ it('subscriptions work with the nodes of the last release, and through their upg
   }
 
   await arrived();
-  expect([...methods]).toEqual(['POST', 'GET']);
+  expect([...methods]).toEqual(['POST']);
 });

@@ -76,8 +76,7 @@ function judge({ status, fields = {} }: AdminResponse): Judgement<MayStopAnswer>
   if (typeof mayStop === 'boolean') return { answer: { mayStop, reason: textIn(fields, 'reason') } };
   return status === 404
     ? {
-        reason:
-          'a machine of your own lacks this check, as do a replicated service before 0.6.0 and the store before 0.3.0; look at /readyz or `wavetank members` instead',
+        reason: 'a machine of your own lacks this check; look at /readyz instead',
       }
     : {};
 }

@@ -18,8 +18,6 @@ import { ownFault } from '../programs/own-fault.js';
 import { tableOfKey } from './keys.js';
 import { withoutIds } from './routes.js';
 
-export { withoutValues } from '../../../sim/protocols/sql-text.js';
-
 /** A statement that the service has sent to a database or an outside service. Its mutable fields are final only after the answer. */
 export interface Sent {
   readonly kind: Statement['kind'];

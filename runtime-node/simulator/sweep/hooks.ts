@@ -42,12 +42,12 @@ export function sweepHooksOf(system: AnySystem): SweepHooks {
   return formOf(system).toolHooks;
 }
 
-/** Releases before 0.7.0 marked a system that has a phase with this key, and left the phase's code to the sweep. */
-const EARLIER_PHASE = Symbol.for('wavetank.comparison');
+/** Marks a system that has a comparison. If it lacks the hook for that phase, another release has defined it. */
+const HAS_COMPARISON = Symbol.for('wavetank.comparison');
 
 /** @throws BadFile if the sweep would leave out a phase of the system, and so could be `valid` without its checks. */
 export function requireHooks(system: AnySystem): void {
-  if (EARLIER_PHASE in system && sweepHooksOf(system).runPhase === undefined)
+  if (HAS_COMPARISON in system && sweepHooksOf(system).runPhase === undefined)
     throw new BadFile(
       `"${system.name}" was defined with an earlier release of Wavetank, whose comparison this release cannot run. ` +
         'Use the same release for both, for instance with `npx wavetank` in the project',

@@ -1,9 +1,7 @@
 /**
  * The sequential specification against which a history is checked: one object, one operation at a time.
  *
- * A `Model` is deterministic: a state, an input and an output either lead to one state or are illegal. That is the common case,
- * and needs no allocation. A specification that leaves choices open is a `NondeterministicModel`. `determinize` turns it into a
- * `Model` over sets of states (the powerset construction, as in Porcupine).
+ * A `Model` is deterministic: a state, an input and an output either lead to one state or are illegal.
  *
  * The optional functions only shorten the search. Each states the condition under which that is sound.
  */
@@ -57,37 +55,4 @@ export interface Hint<O> {
    * only the earliest is tried. `undefined` means that the operation is like no other.
    */
   readonly likeness: string | undefined;
-}
-
-export interface NondeterministicModel<S, I, O> {
-  readonly initial: readonly S[];
-  /** Every state that may result; empty if `output` is illegal in `state`. Without an output: every state after the operation has run. */
-  step(state: S, input: I, output: O | undefined): readonly S[];
-  stateKey(state: S): string;
-  describe(input: I, output: O | undefined): string;
-  describeState(state: S): string;
-}
-
-/** The deterministic model whose state is the set of states in which the nondeterministic one may be. */
-export function determinize<S, I, O>(model: NondeterministicModel<S, I, O>): Model<readonly S[], I, O> {
-  const keyOf = (states: readonly S[]): string =>
-    JSON.stringify(states.map((state) => model.stateKey(state)));
-  return {
-    initial: canonicalSet(model, model.initial),
-    step(states, input, output) {
-      const next = canonicalSet(
-        model,
-        states.flatMap((state) => model.step(state, input, output)),
-      );
-      return next.length === 0 ? undefined : next;
-    },
-    stateKey: keyOf,
-    describe: (input, output) => model.describe(input, output),
-    describeState: (states) => states.map((state) => model.describeState(state)).join(' or '),
-  };
-}
-
-function canonicalSet<S, I, O>(model: NondeterministicModel<S, I, O>, states: readonly S[]): readonly S[] {
-  const byKey = new Map(states.map((state) => [model.stateKey(state), state]));
-  return [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, state]) => state);
 }

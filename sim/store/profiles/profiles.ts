@@ -6,8 +6,7 @@ import { profileNames, profileScenario, type ProfileName } from './services.js';
 import type { KeyValueScenario } from '../settings.js';
 import { suggest } from '../../scenario/shape.js';
 
-export { profileOfSeed } from './default-sweep.js';
-export { describeProfile, profileNames, type ProfileName } from './services.js';
+export type { ProfileName } from './services.js';
 
 export { ALL_PROFILES };
 

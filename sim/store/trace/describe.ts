@@ -47,17 +47,9 @@ const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
   record: describeValue,
 };
 
-export function describeEvent(event: NodeEvent): string {
-  return wordsOfEvent(event);
-}
-
 export function wordsOfEvent(event: NodeEvent, brief?: Brief): string {
   const order = orderIn(event);
   return order === undefined ? formatEvent(WORDS, event, brief?.isBare) : describeOrder(order);
-}
-
-export function describeEffect(effect: NodeEffect): string {
-  return wordsOfEffect(effect);
 }
 
 export function wordsOfEffect(effect: NodeEffect, brief?: Brief): string {

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { explore, type StateModel } from '../../../sim/index.js';
 import { put } from '../../../sim/explore/fingerprint.js';
-import { alwaysHolds, eventuallyHolds, sometimesHolds } from '../../../sim/explore/model.js';
+import { alwaysHolds, sometimesHolds } from '../../../sim/explore/model.js';
 
 /** States are numbers; an edge is an action that names where it leads. */
 function graphModel(
@@ -169,7 +169,7 @@ describe('an exploration', () => {
 });
 
 describe('what must hold eventually', () => {
-  const one = [eventuallyHolds('one', (state: number) => state === 1)];
+  const one = [{ type: 'Eventually', name: 'one', holds: (state: number) => state === 1 } as const];
 
   it.each(['breadth', 'depth'] as const)('is broken by a way that ends without it (%s)', (order) => {
     const { breach, counterexample } = explore(graphModel([[1, 2], [3], [3], []], one), { order });

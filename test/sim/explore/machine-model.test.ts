@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { explore, type StateModel } from '../../../sim/index.js';
-import { follow, startAfter } from '../../../sim/explore/schedule.js';
+import { follow } from '../../../sim/explore/schedule.js';
 import type { Observer } from '../../../sim/world/state.js';
 import { ballotModel, type BallotMessage, type BallotModel, type BallotState } from './support/ballot.js';
 
@@ -184,18 +184,5 @@ describe('a schedule', () => {
     expect(actions).toHaveLength(1);
     expect(stuck?.step).toBe('node 9: timer');
     expect(stuck?.possible).toContain('node 2: timer');
-  });
-
-  it('is a place to explore from', () => {
-    const { breach, counterexample: rest } = explore(startAfter(model, steps.slice(0, 4)), {
-      order: 'breadth',
-    });
-
-    expect(breach?.property).toBe('one leader');
-    expect(rest).toHaveLength(steps.length - 4);
-  });
-
-  it('that cannot be followed is no place to explore from', () => {
-    expect(() => startAfter(model, ['node 9: timer'])).toThrow('"node 9: timer" cannot be taken');
   });
 });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KEY_REQUESTS } from '../../../sim/scenario/intervention.js';
 import { parseScenario, run, type AnySystem } from '../../../sim/index.js';
-import { recordRun } from '../../../sim/store/system.js';
+import { recordRun } from '../store/trace/record-run.js';
 import { LESSON_TITLES } from '../../../sim/page/lessons/titles.js';
 import type { Intent } from '../../../sim/page/actions.js';
 import { MAX_BRANCHES } from '../../../sim/page/branches.js';

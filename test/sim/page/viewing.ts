@@ -1,7 +1,7 @@
 import { STORE_VIEWS } from '../../../sim/page/store-views.js';
 import { decodeText } from '../../../runtime-node/support/decode-text.js';
 import type { AnySystem, KeyValueScenario } from '../../../sim/index.js';
-import { recordRun } from '../../../sim/store/system.js';
+import { recordRun } from '../store/trace/record-run.js';
 import { formatTrace } from '../../../sim/trace/record.js';
 import type { Intent } from '../../../sim/page/actions.js';
 import { openSession } from '../../../sim/page/open-session.js';

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { parseScenario, runSystem, shrinkRun, type AnySystem, type Scenario } from '../../../sim/index.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import { losesMinority } from '../../../sim/faults/assumptions.js';
-import { isSameFailure, shrink } from '../../../sim/shrink/shrink.js';
+import { isSameFailure } from '../../../sim/shrink/shrink.js';
+import { shrink } from '../store/shrink/shrink-by.js';
 import { PINGS, quiet, seeds, systemOf, TELLER, type AnyActor } from './small-systems.js';
 
 function firstFailing(system: AnySystem): Scenario {

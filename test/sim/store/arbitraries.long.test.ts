@@ -11,7 +11,7 @@ import {
   workload,
   type Cluster,
 } from '../../../sim/arbitraries/index.js';
-import { decisions } from '../../../sim/arbitraries/scenario.js';
+import type { Decisions } from '../../../sim/scenario/scenario.js';
 import { PROGRAM_FAULTS } from '../../../sim/scenario/fault.js';
 import { FAULT_KINDS } from '../../../sim/scenario/fault-shapes.js';
 import { parseScenario, run, runSystem, type Fault, type KeyValueScenario } from '../../../sim/index.js';
@@ -40,6 +40,36 @@ function faint(options: NodeOptions): NodeMachine {
   };
 }
 
+/**
+ * An arbitrary of explicit delays and losses for single messages of these kinds, between the nodes of a cluster.
+ */
+function decisions({
+  nodes,
+  kinds,
+  maxLength = 20,
+}: {
+  readonly nodes: number;
+  readonly kinds: readonly string[];
+  readonly maxLength?: number;
+}): fc.Arbitrary<Decisions> {
+  const decision = fc
+    .record({
+      from: fc.integer({ min: 1, max: nodes }),
+      step: fc.integer({ min: 1, max: nodes - 1 }),
+      kind: fc.constantFrom(...kinds),
+      nth: fc.integer({ min: 1, max: 30 }),
+      arriveUs: fc.array(fc.integer({ min: 0, max: 1_000_000 }), { maxLength: 2 }),
+    })
+    .map(({ step, ...rest }) => ({ ...rest, to: 1 + ((rest.from - 1 + step) % nodes) }));
+  return fc.record({
+    delayUs: fc.integer({ min: 0, max: 20_000 }),
+    list: fc.uniqueArray(decision, {
+      maxLength,
+      selector: ({ from, to, kind, nth }) => `${from}>${to} ${kind} ${nth}`,
+    }),
+  });
+}
+
 describe('what the examples of the documentation say holds', () => {
   it('of faults', () => {
     fc.assert(
@@ -52,17 +82,13 @@ describe('what the examples of the documentation say holds', () => {
     );
   });
 
-  it('of conditions, workloads and decisions', () => {
+  it('of conditions and workloads', () => {
     fc.assert(
       fc.property(networkConditions(), ({ minDelayUs, maxDelayUs }) => minDelayUs <= maxDelayUs),
       { numRuns: runs(100, 2) },
     );
     fc.assert(
       fc.property(workload({ maxClients: 3 }), ({ clients }) => clients <= 3),
-      { numRuns: runs(100, 2) },
-    );
-    fc.assert(
-      fc.property(decisions({ nodes: 3, kinds: ['Append'] }), ({ list }) => list.every(({ to }) => to <= 3)),
       { numRuns: runs(100, 2) },
     );
   });

@@ -1,7 +1,7 @@
 /** Traces that tests look into: a short storm, recorded once, and its timeline. */
 
 import { parseTrace, stormScenario, type Trace } from '../../../sim/index.js';
-import { recordRun } from '../../../sim/store/system.js';
+import { recordRun } from '../store/trace/record-run.js';
 import { formatTrace } from '../../../sim/trace/record.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parseTrace, recordSystem, runSystem } from '../../../sim/index.js';
 import { buildTimeline, type Timeline } from '../../../sim/store/defaults.js';
-import { tellFailure } from '../../../sim/story/failure.js';
+import { reportAtEnd } from './report-at-end.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { command as debugCommand } from '../../../sim/trace/debugger.js';
@@ -52,6 +52,6 @@ describe('a trace of a system with values of every kind', () => {
 
   it('is drawn, and its failure told', () => {
     expect(toSpaceTime(timeline)).toContain(' Gossip<');
-    expect(tellFailure(timeline).join('\n')).toMatch(/members by then\n {2}node 1: \{heard: \{/);
+    expect(reportAtEnd(timeline)).toMatch(/^node 1: \{heard: \{/m);
   });
 });

@@ -11,7 +11,8 @@ import { ImpossibleState } from '../../../core/machine/assert.js';
 import { crashNode } from '../../../sim/world/crashes.js';
 import { pauseNode } from '../../../sim/world/turns.js';
 import { PropertyBroken, type Observer, type World, type WorldSettings } from '../../../sim/world/state.js';
-import { ask, callAt, createWorld, runWorld, startNode } from '../../../sim/world/world.js';
+import { callAt, createWorld, runWorld, startNode } from '../../../sim/world/world.js';
+import { ask } from '../../../sim/world/client-link.js';
 
 /** A machine that does what it is asked to do, and keeps a list of all that happened to it. */
 type Log = readonly string[];

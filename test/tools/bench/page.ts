@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { stormScenario } from '../../../sim/index.js';
-import { recordRun } from '../../../sim/store/system.js';
+import { recordRun } from '../../sim/store/trace/record-run.js';
 import { formatTrace } from '../../../sim/trace/record.js';
 import { choose, launch, PAGE_URL, settled, visit } from '../../browser/driving.js';
 import { median, type Section } from './table.js';

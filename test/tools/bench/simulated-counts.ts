@@ -14,7 +14,8 @@ import type { NodeState } from '../../../core/node/state.js';
 import { KeyValueCode, SetFlag } from '../../../core/index.js';
 import { DEFAULT_NODE_OPTIONS, type ThreadedNodeOptions } from '../../../core/settings/options.js';
 import { type World, type WorldSettings } from '../../../sim/world/state.js';
-import { ask, callAt, createWorld, runWorld, startNode } from '../../../sim/world/world.js';
+import { callAt, createWorld, runWorld, startNode } from '../../../sim/world/world.js';
+import { ask } from '../../../sim/world/client-link.js';
 import { PARTITIONS, questionOf, type CountedRow } from './counted-rows.js';
 import { VALUE, type Question } from './service-task.js';
 

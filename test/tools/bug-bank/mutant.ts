@@ -274,11 +274,13 @@ await runSweep(tried, { from, seeds, guided, quiet: true, onResult }).catch((err
 /** Runs in the mutant's own process, too. */
 const EXPLORER = `
 import { explore } from './sim/index.js';
-import { startAfter } from './sim/explore/schedule.js';
+import { follow } from './sim/explore/schedule.js';
 import { DEFAULT_RAFT_BOUND, raftModel } from './sim/store/models/raft/raft-model.js';
 const { bound, after, maxStates } = JSON.parse(process.argv[2]);
 const whole = raftModel({ ...DEFAULT_RAFT_BOUND, ...bound });
-const model = after === undefined ? whole : startAfter(whole, after);
+const { states: path, stuck } = follow(whole, after ?? []);
+if (stuck !== undefined) throw new Error('the step "' + stuck.step + '" cannot be taken; possible are: ' + stuck.possible.join('; '));
+const model = after === undefined ? whole : { ...whole, initial: path.slice(-1) };
 const startedAt = performance.now();
 const result = explore(model, { order: 'breadth', maxStates });
 const { verdict, states, generated, depth, breach, counterexample } = result;

@@ -4,10 +4,6 @@
 export interface Bundle {
   /** The real path of the entry file. */
   readonly file: string;
-  /** @deprecated Empty: modules are loaded when the program asks for them. */
-  readonly code: string;
-  /** @deprecated Empty. */
-  readonly sourceMap: string;
   /** The files and folders of ES modules without state, of which all processes use the same instance. */
   readonly shared: readonly string[];
 }
@@ -20,5 +16,5 @@ export interface Code extends Bundle {
 }
 
 export function codeAt(file: string, more: Partial<Pick<Code, 'shared' | 'ownFiles'>> = {}): Code {
-  return { file, code: '', sourceMap: '', shared: [], ...more };
+  return { file, shared: [], ...more };
 }

@@ -4,8 +4,8 @@ import {
   outsideDialect,
   postgresDialect,
   valkeyDialect,
-  withoutValues,
 } from '../../../../runtime-node/simulator/comparison/dialects.js';
+import { withoutValues } from '../../../../sim/protocols/sql-text.js';
 import { parseExactly } from '../../../../runtime-node/simulator/comparison/json.js';
 import { routeOf } from '../../../../runtime-node/simulator/comparison/routes.js';
 import type { ComparisonOptions } from '../../../../runtime-node/simulator/comparison/settings.js';

@@ -145,20 +145,6 @@ it('a subscription that nobody reads leaves the stream', async () => {
   await until(() => streamed() === 'read');
 });
 
-it('with a node that has no streams, each subscription asks by itself', async () => {
-  const { ask, follow, spy } = await start();
-  const pass = spy.getMockImplementation() as typeof fetch;
-  spy.mockImplementation((to, init) =>
-    (to as string).includes('stream=') ? Promise.resolve(new Response('', { status: 405 })) : pass(to, init),
-  );
-  const [seen, refused] = [follow('a'), follow('secret')];
-
-  for (const event of ['a', 'b']) await ask('a', event);
-
-  await until(() => seen.length === 2 && refused.length === 1);
-  expect([seen, refused]).toEqual([['a', 'b'], ['permissionDenied']]);
-});
-
 it('a stream ends with its JWT, and goes on if the client has a new one', async () => {
   const [folder, issuer] = [await temporaryFolder(), newIssuer()];
   const jwt = { ...ISSUER, algorithms: ['ES256'], keyFile: 'key', roles: ['app'] };

@@ -1,16 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
-import { keyValueModel, type KeyValueState } from '../../../../sim/check/linearizability/key-value-model.js';
-import type {
-  KeyValueInput,
-  KeyValueOutput,
-} from '../../../../sim/check/linearizability/key-value-operations.js';
-import {
-  determinize,
-  type Model,
-  type NondeterministicModel,
-} from '../../../../sim/check/linearizability/model.js';
+import { keyValueModel } from '../../../../sim/check/linearizability/key-value-model.js';
+import type { Model } from '../../../../sim/check/linearizability/model.js';
 import { casRegisterModel } from '../../../../sim/check/linearizability/register-model.js';
 import { isLinearizable, provesLinearizable } from './brute-force.js';
 import {
@@ -32,17 +24,6 @@ function bare<S extends NonNullable<unknown>, I, O>(model: Model<S, I, O>): Mode
     describeState: (state) => model.describeState(state),
   };
 }
-
-/** A store in which a set may also be dropped without a trace: two states after a set whose answer was lost. */
-const forgetful: NondeterministicModel<KeyValueState, KeyValueInput, KeyValueOutput> = {
-  ...bare(keyValueModel),
-  initial: [keyValueModel.initial],
-  step(state, input, output) {
-    const next = keyValueModel.step(state, input, output);
-    if (next === undefined) return [];
-    return output?.type === 'set' ? [next, { ...next, value: 'b' }] : [next];
-  },
-};
 
 /** A history that a correct store recorded, with the output of one operation replaced. */
 const mutatedHistories: fc.Arbitrary<readonly KeyValueOperation[]> = storeHistories(6, 25).chain(
@@ -116,14 +97,6 @@ describe('the checker against every possible order', () => {
   it('agrees when the model offers nothing to shorten the search', () => {
     const counts = countVerdicts(mutatedHistories, 2000, (operations) =>
       agreesWithBruteForce(bare(keyValueModel), operations),
-    );
-
-    if (IS_FULL) expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(100);
-  });
-
-  it('agrees for a nondeterministic model', () => {
-    const counts = countVerdicts(mutatedHistories, 2000, (operations) =>
-      agreesWithBruteForce(determinize(forgetful), operations),
     );
 
     if (IS_FULL) expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(100);

@@ -3,7 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { ALL_PROFILES, profileNames } from '../../../../sim/store/profiles/profiles.js';
+import { ALL_PROFILES } from '../../../../sim/store/profiles/profiles.js';
+import { profileNames } from '../../../../sim/store/profiles/services.js';
 import { parseScenario, parseTrace, run, scenarioOf, type KeyValueScenario } from '../../../../sim/index.js';
 import { migrateScenario } from '../../../../sim/scenario/migrations/migrate.js';
 import { keyValueRules } from '../../../../sim/store/schema.js';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseScenario } from '../../../../sim/store/defaults.js';
-import { profileNames, scenarioOf, type ProfileName } from '../../../../sim/store/profiles/profiles.js';
+import { scenarioOf, type ProfileName } from '../../../../sim/store/profiles/profiles.js';
+import { profileNames } from '../../../../sim/store/profiles/services.js';
 import { stormScenario } from '../../../../sim/store/storm.js';
 
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];

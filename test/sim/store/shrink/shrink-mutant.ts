@@ -9,19 +9,17 @@ import { writeMutant, type Mutant } from '../../../tools/bug-bank/mutant.js';
 
 export interface ShrunkMutant {
   readonly shrunk: Shrunk<KeyValueSettings>;
-  readonly story: string;
   /** The CPU time. */
   readonly seconds: number;
 }
 
 const RUNNER = `
 import { keyValueSystem, shrinkRun, stormScenario } from './sim/index.js';
-import { describeShrunk } from './sim/shrink/story.js';
 const { seed, scenario, maxRuns } = JSON.parse(process.argv[2]);
 const shrunk = shrinkRun(keyValueSystem(), scenario ?? stormScenario(seed), maxRuns === undefined ? {} : { maxRuns });
 const { user, system } = process.cpuUsage();
 const seconds = (user + system) / 1e6;
-process.stdout.write(JSON.stringify(shrunk === undefined ? null : { shrunk, story: describeShrunk(shrunk), seconds }));
+process.stdout.write(JSON.stringify(shrunk === undefined ? null : { shrunk, seconds }));
 `;
 
 /** @returns undefined when the mutant holds under this seed or scenario. */

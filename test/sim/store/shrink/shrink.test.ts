@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../../../sim/scenario/fault.js';
 import { namesOf } from '../../../../sim/shrink/cluster.js';
 import { fatesOf } from '../../../../sim/shrink/timed.js';
-import { shrink, type Fails } from '../../../../sim/shrink/shrink.js';
+import { type Fails } from '../../../../sim/shrink/shrink.js';
+import { shrink } from './shrink-by.js';
 import type { Found } from '../../../../sim/shrink/steps.js';
-import { describeShrunk } from '../../../../sim/shrink/story.js';
 import { parseScenario } from '../../../../sim/store/defaults.js';
 import { scenarioOf } from '../../../../sim/store/profiles/profiles.js';
 import type { KeyValueScenario } from '../../../../sim/store/settings.js';
@@ -131,19 +131,6 @@ describe('shrinking', () => {
 
     expect(told.at(-1)).toBe(shrunk?.size.faults);
     expect(Math.max(...told)).toBeLessThanOrEqual(STORM.faults.length);
-  });
-
-  it('tells the story of what is left', () => {
-    const shrunk = shrink(
-      STORM,
-      failsWhere((candidate) => has(candidate, 'Split')),
-    );
-
-    const story = shrunk === undefined ? '' : describeShrunk(shrunk);
-
-    expect(story).toMatch(/to {9}1 fault, 0 operations of 0 clients/);
-    expect(story).toMatch(/0 ms {2}a partition cuts node [12] off from the rest, for 1 ms/);
-    expect(story).toContain('broken     a property');
   });
 
   it('takes nodes away, and moves the names of those above', () => {

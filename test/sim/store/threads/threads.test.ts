@@ -8,7 +8,7 @@ import {
   type KeyValueScenario,
 } from '../../../../sim/index.js';
 import { keyValueRules } from '../../../../sim/store/schema.js';
-import { recordRun } from '../../../../sim/store/system.js';
+import { recordRun } from '../trace/record-run.js';
 import { withThreads } from '../../../../sim/store/threads/scenarios.js';
 import type { ThreadSettings } from '../../../../sim/store/threads/settings.js';
 import { formatTrace } from '../../../../sim/trace/record.js';

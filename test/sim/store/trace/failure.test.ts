@@ -3,9 +3,9 @@
 import { expect, it } from 'vitest';
 import { parseTrace, scenarioOf } from '../../../../sim/index.js';
 import { buildTimeline } from '../../../../sim/store/defaults.js';
-import { recordRun } from '../../../../sim/store/system.js';
-import { tellFailure } from '../../../../sim/story/failure.js';
+import { recordRun } from './record-run.js';
 import { formatTrace, type TraceLine } from '../../../../sim/trace/record.js';
+import { reportAtEnd } from '../../trace/report-at-end.js';
 
 const storm = scenarioOf('calm', 1);
 const scenario = {
@@ -24,20 +24,15 @@ function timelineTo(n: number) {
 const isAnswer = (line: TraceLine): boolean =>
   'did' in line && line.did.some((effect) => /^reply \d+: set, /.test(effect));
 
-it('has the steps, the members and the commands that show more', () => {
+it('has the steps and the members', () => {
   const { n } = lines.findLast(isAnswer) as TraceLine;
 
-  const told = tellFailure(timelineTo(n), 'a.jsonl').join('\n');
+  const told = reportAtEnd(timelineTo(n));
 
   expect(told).toContain(`${n} `);
   expect(told).toMatch(/is asked set /);
   expect(told).toMatch(/up: 1, 2, 3.*; down: none/);
   expect(told).toMatch(/group 1: voters 1, 2, 3.*; led by node \d in term \d/);
-  expect(told).toContain(`npx wavetank replay a.jsonl --why ${n}`);
-});
-
-it('says nothing of a trace without lines', () => {
-  expect(tellFailure(timelineTo(0), 'a.jsonl')).toEqual([]);
 });
 
 it('tells operations and answers by their names, and values as text', () => {

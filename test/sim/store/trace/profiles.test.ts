@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { parseTrace, replayTrace, scenarioOf, type KeyValueScenario } from '../../../../sim/index.js';
 import { profileNames } from '../../../../sim/store/profiles/services.js';
-import { recordRun } from '../../../../sim/store/system.js';
+import { recordRun } from './record-run.js';
 import { formatTrace } from '../../../../sim/trace/record.js';
 import { runs } from '../../../support/tiers.js';
 

@@ -10,7 +10,7 @@ import {
   type Trace,
 } from '../../../../sim/index.js';
 import type { TraceHeader } from '../../../../sim/store/defaults.js';
-import { recordRun } from '../../../../sim/store/system.js';
+import { recordRun } from './record-run.js';
 import { formatTrace, TRACE_FORMAT, type TraceLine, type TurnLine } from '../../../../sim/trace/record.js';
 import { hashValue } from '../../../../sim/trace/state-hash.js';
 import { long } from '../../../support/tiers.js';

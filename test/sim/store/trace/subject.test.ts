@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { monotonicMs, nodeId, wallMs, type Boot, type Step } from '../../../../core/index.js';
 import { buildTimeline, type TraceHeader } from '../../../../sim/store/defaults.js';
-import { recordRun } from '../../../../sim/store/system.js';
+import { recordRun } from './record-run.js';
 import { nodeSubject } from '../../../../sim/store/trace/node-subject.js';
 import type { AnyEffect, AnyEvent, AnyMachine } from '../../../../sim/trace/any-machine.js';
 import { findCauses } from '../../../../sim/trace/causes.js';

@@ -3,14 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { replayTrace, type Trace } from '../../../../sim/index.js';
 import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
 import { hashValue } from '../../../../sim/trace/state-hash.js';
-import {
-  lastLine,
-  lastOfNode,
-  momentAt,
-  nextOfNode,
-  stateAt,
-  stateBefore,
-} from '../../../../sim/trace/timeline.js';
+import { lastLine, lastOfNode, momentAt, stateAt, stateBefore } from '../../../../sim/trace/timeline.js';
 import { recorded, shortStorm } from '../../support/recorded.js';
 import { runs } from '../../../support/tiers.js';
 
@@ -62,13 +55,12 @@ describe('a timeline', () => {
     }
   });
 
-  it('finds the lines of a node before and after any other', () => {
+  it('finds the last line of a node before any other', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: lastLine(timeline) }), fc.constantFrom(1, 2, 3), (n, node) => {
         const own = trace.lines.filter((line) => line.node === node).map((line) => line.n);
 
         expect(lastOfNode(timeline, node, n)?.line.n).toBe(own.filter((line) => line <= n).pop());
-        expect(nextOfNode(timeline, node, n)?.line.n).toBe(own.find((line) => line > n));
       }),
       { numRuns: runs(100, 20) },
     );
@@ -77,7 +69,9 @@ describe('a timeline', () => {
   it('has no state of a node that is down, but knows the last one before', () => {
     const crash = timeline.moments.find(({ line }) => 'crash' in line) as Timeline['moments'][number];
     const { n, node } = crash.line;
-    const restart = nextOfNode(timeline, node, n) as Timeline['moments'][number];
+    const restart = timeline.moments.find(
+      ({ line }) => line.node === node && line.n > n,
+    ) as Timeline['moments'][number];
 
     expect(stateAt(timeline, node, n)).toBeUndefined();
     expect(restart.before).toBeUndefined();
