@@ -3,21 +3,13 @@
 import type { NodeState } from '../../core/node/state.js';
 import { migrateTrace } from '../scenario/migrations/migrate.js';
 import type { Scenario } from '../scenario/scenario.js';
-import {
-  parseScenario as parseAnyScenario,
-  scenarioJsonSchema as anyScenarioSchema,
-  type Parsed,
-  type Systems,
-} from '../scenario/schema.js';
-import type { TraceAbout as AnyTraceAbout, TraceHeader as AnyTraceHeader } from '../trace/record.js';
+import { parseScenario as parseAnyScenario, type Parsed, type Systems } from '../scenario/schema.js';
 import {
   parseTrace as parseAnyTrace,
   walkTrace,
   type Parting,
   type Trace as AnyTrace,
 } from '../trace/replay.js';
-import type { TraceSubject } from '../trace/subject.js';
-import { buildTimeline as buildAnyTimeline, type Timeline as AnyTimeline } from '../trace/timeline.js';
 import { keyValueRules } from './schema.js';
 import type { KeyValueScenario } from './settings.js';
 import { nodeSubject } from './trace/node-subject.js';
@@ -45,24 +37,13 @@ export function replayTrace(trace: Trace<Scenario>, to = Number.MAX_SAFE_INTEGER
   return { replayed, states, parted };
 }
 
-export type TraceHeader<Tried extends Scenario = KeyValueScenario> = AnyTraceHeader<Tried>;
-export type TraceAbout<Tried extends Scenario = KeyValueScenario> = AnyTraceAbout<Tried>;
-
 /** The record of a run: a header, and one line for each start, turn and crash of a node. By default it is of the store. */
 export type Trace<Tried extends Scenario = KeyValueScenario> = AnyTrace<Tried>;
-
-export interface Timeline extends AnyTimeline {
-  readonly trace: Trace;
-}
 
 /** Reads a trace from its text. @throws Error that says which line is wrong, and how. */
 export function parseTrace(text: string): Trace {
   const trace = parseAnyTrace(text);
   return migrateTrace(trace, STORE[trace.header.scenario.system]) as Trace;
-}
-
-export function buildTimeline(trace: Trace<Scenario>, subject: TraceSubject = nodeSubject): Timeline {
-  return buildAnyTimeline(trace, subject) as Timeline;
 }
 
 const STORE: Systems = { 'key-value': keyValueRules };
@@ -75,8 +56,4 @@ const STORE: Systems = { 'key-value': keyValueRules };
  */
 export function parseScenario<Settings = unknown>(json: unknown, systems: Systems = STORE): Parsed<Settings> {
   return parseAnyScenario(json, systems);
-}
-
-export function scenarioJsonSchema(systems: Systems = STORE): Readonly<Record<string, unknown>> {
-  return anyScenarioSchema(systems);
 }

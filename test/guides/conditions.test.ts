@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { loadSystem } from '../../runtime-node/systems/load-system.js';
 import { parseTrace, recordSystem } from '../../sim/index.js';
-import { buildTimeline } from '../../sim/store/defaults.js';
+import { buildTimeline } from '../sim/store/trace/store-timeline.js';
 import { subjectOf } from '../../sim/system/plain-subject.js';
 import { command as debugCommand } from '../../sim/trace/debugger.js';
 import { openSession } from '../../sim/trace/debugger/session.js';

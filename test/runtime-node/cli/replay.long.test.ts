@@ -9,7 +9,7 @@ import { debug } from '../../../runtime-node/cli/sim/debug.js';
 import { createProgram } from '../../../runtime-node/cli/program.js';
 import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
 import { parseTrace, type Trace } from '../../../sim/index.js';
-import { buildTimeline } from '../../../sim/store/defaults.js';
+import { buildTimeline } from '../../sim/store/trace/store-timeline.js';
 import { openSession } from '../../../sim/trace/debugger/session.js';
 import { formatTrace } from '../../../sim/trace/record.js';
 import { recorded, shortStorm } from '../../sim/support/recorded.js';

@@ -14,7 +14,7 @@ import {
   startReplicated,
 } from '../../../runtime-node/wavetank.js';
 import { openRecording, type AnySystem } from '../../../sim/index.js';
-import { buildTimeline } from '../../../sim/store/defaults.js';
+import { buildTimeline } from '../../sim/store/trace/store-timeline.js';
 import { executorInProcess } from '../../../runtime-node/host/effect-executor.js';
 import { loneServer } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';

@@ -8,7 +8,7 @@ import {
   type Actor,
 } from '../../../runtime-node/wavetank.js';
 import { openRecording, type AnySystem } from '../../../sim/index.js';
-import { buildTimeline } from '../../../sim/store/defaults.js';
+import { buildTimeline } from '../../sim/store/trace/store-timeline.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
 const store: Actor<Set<bigint>, never, bigint, Set<bigint>> = {

@@ -18,7 +18,7 @@ import {
   type RecordingFile,
   type RecordingOptions,
 } from '../../../sim/index.js';
-import { buildTimeline, type Timeline } from '../../../sim/store/defaults.js';
+import { buildTimeline, type Timeline } from '../../sim/store/trace/store-timeline.js';
 import { loneOptions, until } from '../support/lone-server.js';
 import { recordingLog, type RecordingLog } from '../support/recording-log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';

@@ -11,7 +11,7 @@ import { describeNode } from '../../../core/node/status.js';
 import { crc32 } from '../../../core/wal/checksum.js';
 import { readRecording, type ServerOptions, type ServerStatus } from '../../../runtime-node/index.js';
 import { openRecording, type OpenedRecording, type RecordingFile } from '../../../sim/index.js';
-import { buildTimeline } from '../../../sim/store/defaults.js';
+import { buildTimeline } from '../../sim/store/trace/store-timeline.js';
 import { findCauses } from '../../../sim/trace/causes.js';
 import { ANY_PORT, loneServer, setCall } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';

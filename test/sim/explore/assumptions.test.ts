@@ -8,7 +8,7 @@ import type { Bounds } from '../../../sim/explore/machine-spec.js';
 import { DEFAULT_SYSTEM_BOUND, recordWay, systemModel } from '../../../sim/explore/system-model.js';
 import type { Assumptions } from '../../../sim/faults/assumptions.js';
 import { parseTrace } from '../../../sim/index.js';
-import { buildTimeline } from '../../../sim/store/defaults.js';
+import { buildTimeline } from '../store/trace/store-timeline.js';
 import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { formatTrace } from '../../../sim/trace/record.js';
 import { entitySystem } from '../../../sim/store/entities/system.js';

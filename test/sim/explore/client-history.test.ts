@@ -12,7 +12,7 @@ import {
   type SystemBound,
 } from '../../../sim/index.js';
 import { DEFAULT_SYSTEM_BOUND, recordWay } from '../../../sim/explore/system-model.js';
-import { buildTimeline } from '../../../sim/store/defaults.js';
+import { buildTimeline } from '../store/trace/store-timeline.js';
 import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { formatTrace } from '../../../sim/trace/record.js';
 import { serverOf } from '../workload/server.js';

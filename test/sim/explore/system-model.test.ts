@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { explore, parseTrace, systemModel, withProperties } from '../../../sim/index.js';
 import { DEFAULT_SYSTEM_BOUND, recordWay } from '../../../sim/explore/system-model.js';
-import { buildTimeline } from '../../../sim/store/defaults.js';
+import { buildTimeline } from '../store/trace/store-timeline.js';
 import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { formatTrace } from '../../../sim/trace/record.js';
 import { chatterSystem } from '../support/chatter.js';

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { breakView, checkView } from '../../../runtime-node/cli/sim/replay-views.js';
 import { parseTrace, recordSystem } from '../../../sim/index.js';
-import { buildTimeline } from '../../../sim/store/defaults.js';
+import { buildTimeline } from '../store/trace/store-timeline.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { parseCondition } from '../../../sim/trace/condition/condition.js';

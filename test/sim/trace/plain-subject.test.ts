@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parseTrace, recordSystem, runSystem } from '../../../sim/index.js';
-import { buildTimeline, type Timeline } from '../../../sim/store/defaults.js';
+import { buildTimeline, type Timeline } from '../store/trace/store-timeline.js';
 import { reportAtEnd } from './report-at-end.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { subjectOf } from '../../../sim/system/plain-subject.js';

@@ -7,7 +7,7 @@ import type { NodeState } from '../../../core/node/state.js';
 import { describeNode } from '../../../core/node/status.js';
 import { readRecording } from '../../../runtime-node/index.js';
 import { openRecording, type OpenedRecording } from '../../../sim/index.js';
-import { buildTimeline } from '../../../sim/store/defaults.js';
+import { buildTimeline } from '../../sim/store/trace/store-timeline.js';
 import type { NodeReport } from '../../integration/real-cluster.js';
 
 export interface RecordingVerdict {

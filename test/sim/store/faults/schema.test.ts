@@ -2,7 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../../../sim/scenario/fault.js';
 import { describeProblem } from '../../../../sim/scenario/schema.js';
-import { parseScenario, scenarioJsonSchema } from '../../../../sim/store/defaults.js';
+import { scenarioJsonSchema } from '../../../../sim/scenario/schema.js';
+import { parseScenario } from '../../../../sim/store/defaults.js';
+import { keyValueRules } from '../../../../sim/store/schema.js';
 import { membershipStorm, stormScenario } from '../../../../sim/store/storm.js';
 import { runs } from '../../../support/tiers.js';
 
@@ -286,7 +288,7 @@ describe('what is no scenario at all', () => {
 
 describe('the schema as a document', () => {
   it('is JSON, names its draft, and has every field of a storm with its meaning', () => {
-    const document = JSON.parse(JSON.stringify(scenarioJsonSchema()));
+    const document = JSON.parse(JSON.stringify(scenarioJsonSchema({ 'key-value': keyValueRules })));
 
     expect(document.$schema).toBe('https://json-schema.org/draft/2020-12/schema');
     expect(Object.keys(document.properties).sort()).toEqual(

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { createNode } from '../../../../core/index.js';
 import type { Trace } from '../../../../sim/index.js';
-import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { buildTimeline, type Timeline } from './store-timeline.js';
 import { recordRun } from './record-run.js';
 import { compareTraces, tellComparison } from '../../../../sim/trace/compare.js';
 import type { TraceLine } from '../../../../sim/trace/record.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { buildTimeline, type Timeline } from './store-timeline.js';
 import { nodeSubject } from '../../../../sim/store/trace/node-subject.js';
 import { parseCondition, strikes } from '../../../../sim/trace/condition/condition.js';
 import { ConditionError } from '../../../../sim/trace/condition/lexer.js';

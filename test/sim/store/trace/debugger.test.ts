@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { buildTimeline, type Timeline } from './store-timeline.js';
 import { command as debugCommand, complete as debugCompletion } from '../../../../sim/trace/debugger.js';
 import { openSession, type Answer, type Session } from '../../../../sim/trace/debugger/session.js';
 import { lastLine, momentAt, stateAt } from '../../../../sim/trace/timeline.js';

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { buildTimeline, type Timeline } from './store-timeline.js';
 import { findCauses } from '../../../../sim/trace/causes.js';
 import { toPerfetto, type PerfettoEvent } from '../../../../sim/trace/export/perfetto.js';
 import { rangeOf } from '../../../../sim/trace/export/range.js';

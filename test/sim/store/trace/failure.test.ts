@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { parseTrace, scenarioOf } from '../../../../sim/index.js';
-import { buildTimeline } from '../../../../sim/store/defaults.js';
+import { buildTimeline } from './store-timeline.js';
 import { recordRun } from './record-run.js';
 import { formatTrace, type TraceLine } from '../../../../sim/trace/record.js';
 import { reportAtEnd } from '../../trace/report-at-end.js';

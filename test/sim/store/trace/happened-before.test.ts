@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { buildTimeline } from '../../../../sim/store/defaults.js';
+import { buildTimeline } from './store-timeline.js';
 import { findCauses, type Causes } from '../../../../sim/trace/causes.js';
 import { happenedBefore, vectorClocks } from '../../../../sim/trace/happened-before.js';
 import { recorded, shortStorm } from '../../support/recorded.js';

@@ -9,7 +9,7 @@ import {
   type Parting,
   type Trace,
 } from '../../../../sim/index.js';
-import type { TraceHeader } from '../../../../sim/store/defaults.js';
+import type { TraceHeader } from './store-timeline.js';
 import { recordRun } from './record-run.js';
 import { formatTrace, TRACE_FORMAT, type TraceLine, type TurnLine } from '../../../../sim/trace/record.js';
 import { hashValue } from '../../../../sim/trace/state-hash.js';

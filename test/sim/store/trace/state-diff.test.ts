@@ -10,7 +10,7 @@ import {
   type OrderedMap,
 } from '../../../../core/collections/ordered-map.js';
 import { emptyRadixArray, radixDelete, radixSet } from '../../../../core/collections/radix-array.js';
-import { buildTimeline } from '../../../../sim/store/defaults.js';
+import { buildTimeline } from './store-timeline.js';
 import { nodeSubject } from '../../../../sim/store/trace/node-subject.js';
 import { diffStates, tellDiff } from '../../../../sim/trace/state-diff.js';
 import { hashValue } from '../../../../sim/trace/state-hash.js';

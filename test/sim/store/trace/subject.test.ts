@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { monotonicMs, nodeId, wallMs, type Boot, type Step } from '../../../../core/index.js';
-import { buildTimeline, type TraceHeader } from '../../../../sim/store/defaults.js';
+import { buildTimeline, type TraceHeader } from './store-timeline.js';
 import { recordRun } from './record-run.js';
 import { nodeSubject } from '../../../../sim/store/trace/node-subject.js';
 import type { AnyEffect, AnyEvent, AnyMachine } from '../../../../sim/trace/any-machine.js';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { replayTrace, type Trace } from '../../../../sim/index.js';
-import { buildTimeline, type Timeline } from '../../../../sim/store/defaults.js';
+import { buildTimeline, type Timeline } from './store-timeline.js';
 import { hashValue } from '../../../../sim/trace/state-hash.js';
 import { lastLine, lastOfNode, momentAt, stateAt, stateBefore } from '../../../../sim/trace/timeline.js';
 import { recorded, shortStorm } from '../../support/recorded.js';
