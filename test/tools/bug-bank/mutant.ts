@@ -207,6 +207,7 @@ export function writeFolder(scriptOf: (file: string, sound: Sound) => string): s
     ...sourcesIn(SWEEP),
     ...sourcesIn(`${RUNTIME}/support`),
     `${RUNTIME}/host/time-limit.ts`,
+    `${RUNTIME}/libraries/encoding.ts`,
     `${BREACH}.ts`,
   ]);
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'dir');
