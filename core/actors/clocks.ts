@@ -17,9 +17,9 @@ export function clockReading({ shown, time }: Turn): ClockReading | undefined {
 }
 
 export function clockRules(turn: Turn): ClockRules {
-  const { node: self, maxClockErrorMs, maxClockDriftPercent: driftPercent, healthyAfterMs } = turn.options;
+  const { node: self, maxClockErrorMs, maxClockDriftPercent: driftPercent } = turn.options;
   const voters = turn.shared?.voters ?? rosterVoters(rosterOf(turn));
-  const hasRoundTrips = healthyAfterMs > 0 && isEnabled(turn, 'keyDates');
+  const hasRoundTrips = isEnabled(turn, 'keyDates');
   return { self, voters, maxClockErrorMs, driftPercent, hasRoundTrips };
 }
 

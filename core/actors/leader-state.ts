@@ -125,8 +125,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /** Recomputes `sweepAt` after the leases have changed. At the start of a leadership it is left unset, and the first sweep sets it. */
 export function withSweepTime<State extends LeaderState>(turn: Turn, state: State): State {
-  if (turn.options.expirySweepMs === 0 || (state.unseen !== undefined && state.sweepAt === undefined))
-    return state;
+  if (state.unseen !== undefined && state.sweepAt === undefined) return state;
   const sweepAt = nextSweep(turn, state);
   return sweepAt === state.sweepAt ? state : { ...state, sweepAt };
 }

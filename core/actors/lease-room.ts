@@ -58,9 +58,8 @@ export function withKeptLease(
   const room = tableBytes(turn);
   const others = withoutLease(leases, space, name);
   const bytes = bytesOfLeases(others);
-  const { soonBytes = 0 } = others;
-  // Without sweeps nothing would read a span again.
-  if (bytes - soonBytes + bytesOfLease(lease) <= room / 2 || space === 'hold' || expirySweepMs === 0)
+  const { soonBytes } = others;
+  if (bytes - soonBytes + bytesOfLease(lease) <= room / 2 || space === 'hold')
     return withLease(others, lease);
   if (endsAt <= now + 2 * expirySweepMs && soonBytes < (endsAt < now ? room / 4 : room / 8))
     return withLease(others, { ...lease, isSoon: true });
@@ -75,7 +74,7 @@ export function withKeptLease(
 }
 
 /** When the first span is to be read again; undefined if there is none, or the table has no room for its leases. */
-export function nextSpanAt(turn: Turn, { paged, soonBytes = 0 }: Leases): MonotonicMs | undefined {
+export function nextSpanAt(turn: Turn, { paged, soonBytes }: Leases): MonotonicMs | undefined {
   if (paged?.nextEnd === undefined) return undefined;
   const room = tableBytes(turn);
   if (soonBytes >= room / 4) return undefined;
@@ -83,7 +82,7 @@ export function nextSpanAt(turn: Turn, { paged, soonBytes = 0 }: Leases): Monoto
 }
 
 /** Whether paged leases may wait for room in the table. Each lease must then be swept as soon as it ends. */
-export function isCrowded(turn: Turn, { paged, soonBytes = 0 }: Leases): boolean {
+export function isCrowded(turn: Turn, { paged, soonBytes }: Leases): boolean {
   return paged !== undefined && soonBytes >= tableBytes(turn) / 8;
 }
 

@@ -123,6 +123,5 @@ function pagedOf({ leases }: Search): PagedLeases {
 
 function withoutEmptyIndex(leases: Leases): Leases {
   if (leases.paged?.nextEnd !== undefined) return leases;
-  const { paged: _, ...listed } = leases;
-  return leases.armed.size === 0 ? NO_LEASES : listed;
+  return leases.armed.size === 0 ? NO_LEASES : { ...leases, paged: undefined };
 }

@@ -29,8 +29,6 @@ export function firstVersionOptions(options: FullNodeOptions): FullNodeOptions {
   return {
     ...options,
     // These settings would add records, or fields of log entries.
-    shortCommits: 0,
-    detectLostLocks: 0,
     transactionOriginTags: 0,
     maxKeyBytesInMemory: NO_LIMIT,
     // These settings cause answers with codes that the previous release cannot forward.
@@ -114,6 +112,5 @@ export function whyDisabled(turn: Turn, feature: Feature, things: string): strin
 
 /** Whether this node may begin one-round commits. An earlier release would take their prepares for ordinary ones, and abort them. */
 export function commitsInOneRound(turn: Turn): boolean {
-  const { shortCommits, oneRoundCommits } = turn.options;
-  return shortCommits === 1 && oneRoundCommits === 1 && isEnabled(turn, 'oneRoundCommits');
+  return turn.options.oneRoundCommits === 1 && isEnabled(turn, 'oneRoundCommits');
 }

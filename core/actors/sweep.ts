@@ -56,7 +56,7 @@ export function sweepIfDue(turn: Turn, own: LeaderActor, actor: LeaseOwner): voi
   const { raft } = own.group;
   const known = leadingState(own);
   // A new leader waits until it has applied all entries of earlier terms, because they may start or extend leases.
-  if (expirySweepMs === 0 || known === undefined || leadOf(own.group) === undefined) return;
+  if (known === undefined || leadOf(own.group) === undefined) return;
   const now = turn.now.monotonic;
   if (isSweepDue(known, now)) {
     if (raft.rest.asleep) {
@@ -85,7 +85,7 @@ export function followTime(turn: Turn, own: LeaderActor): void {
     const mayHaveDates = leases.armed.size > 0 || leases.paged !== undefined;
     const sweepAt = unseen === undefined ? at : state.sweepAt;
     const search = { unseen: { space: 'key', from: '', at }, sweepAt } as const;
-    own.state = { ...state, wallOffsetMs, ...(mayHaveDates && turn.options.expirySweepMs > 0 && search) };
+    own.state = { ...state, wallOffsetMs, ...(mayHaveDates && search) };
   } else if (known !== undefined && known - wallOffsetMs > turn.options.maxClockErrorMs / 8)
     own.state = { ...state, wallOffsetMs };
 }
@@ -96,7 +96,7 @@ export function catchUp(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   const now = turn.now.monotonic;
   if (known === undefined || !hasDue(known, now) || known.behindAt === now) return;
   const { expirySweepMs, heartbeatIntervalMs } = turn.options;
-  if (expirySweepMs === 0 || own.group.raft.rest.asleep) return;
+  if (own.group.raft.rest.asleep) return;
   const isLogBehind = known.leases.armed.size - known.leases.byEnd.size >= turn.limits.unappliedExpiries;
   if (isAnyDue(known.ephemeral.leases, now)) sweepEphemeral(turn, own);
   if (isAnyDue(known.leases, now) && !isLogBehind) sweepPersistent(turn, own, actor);

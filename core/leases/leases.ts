@@ -14,7 +14,6 @@ import {
   mapSet,
   type OrderedMap,
 } from '../collections/ordered-map.js';
-import { withFields } from '../collections/with-fields.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { Expiry } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
@@ -33,13 +32,12 @@ export interface Leases {
   /** Upper bounds over all leases: `newest` of the log index that started them, `lastEnd` of their end time. Both are 0 without leases. */
   readonly newest: number;
   readonly lastEnd: number;
-  // The following fields are absent while they count nothing. Traces of earlier releases have the hash of each field.
   /** What long names add to the memory of `armed` and `byEnd`. */
-  readonly longNameBytes?: number;
+  readonly longNameBytes: number;
   /** The memory of the leases with `isSoon`. */
-  readonly soonBytes?: number;
+  readonly soonBytes: number;
   /** The leases for which the table has no room. */
-  readonly paged?: PagedLeases;
+  readonly paged: PagedLeases | undefined;
 }
 
 export interface ArmedLease extends Omit<Expiry, 'agoMs'> {
@@ -60,6 +58,9 @@ export const NO_LEASES: Leases = {
   postponed: 0,
   newest: 0,
   lastEnd: 0,
+  longNameBytes: 0,
+  soonBytes: 0,
+  paged: undefined,
 };
 
 /** The memory of a lease whose name has up to `SHORT_NAME` characters. */
@@ -72,18 +73,8 @@ export function bytesOfLease({ name }: ArmedLease): number {
 }
 
 /** The estimated memory of `armed` and `byEnd`. */
-export function bytesOfLeases({ armed, longNameBytes = 0 }: Leases): number {
+export function bytesOfLeases({ armed, longNameBytes }: Leases): number {
   return armed.size * LEASE_BYTES + longNameBytes;
-}
-
-/** Adds the optional fields to `next`: those of `before`, after this lease has come (1) or gone (-1). */
-function withCounts(next: Leases, before: Leases, lease: ArmedLease, sign: 1 | -1): Leases {
-  const bytes = bytesOfLease(lease);
-  const longNameBytes = (before.longNameBytes ?? 0) + sign * (bytes - LEASE_BYTES);
-  const soonBytes = (before.soonBytes ?? 0) + (lease.isSoon ? sign * bytes : 0);
-  const { paged } = before;
-  if (longNameBytes === 0 && soonBytes === 0 && paged === undefined) return next;
-  return withFields(next, { longNameBytes, soonBytes, ...(paged && { paged }) });
 }
 
 export type Space = Expiry['space'];
@@ -120,15 +111,18 @@ export function armedLease(leases: Leases, space: Space, name: string): ArmedLea
 export function withLease(leases: Leases, lease: ArmedLease): Leases {
   const others = withoutLease(leases, lease.space, lease.name);
   const { armed, byEnd, nextEnd, postponed, newest, lastEnd } = others;
-  const next = {
+  const bytes = bytesOfLease(lease);
+  return {
     armed: mapSet(armed, lease.space + lease.name, lease),
     byEnd: mapSet(byEnd, endKey(lease), lease),
     nextEnd: nextEnd !== undefined && nextEnd < dueAt(lease) ? nextEnd : dueAt(lease),
     postponed: lease.retryAt === undefined ? postponed : postponed + 1,
     newest: Math.max(newest, lease.armedAt),
     lastEnd: Math.max(lastEnd, lease.endsAt),
+    longNameBytes: others.longNameBytes + bytes - LEASE_BYTES,
+    soonBytes: others.soonBytes + (lease.isSoon ? bytes : 0),
+    paged: others.paged,
   };
-  return withCounts(next, others, lease, 1);
 }
 
 export function withoutLease(leases: Leases, space: Space, name: string): Leases {
@@ -137,15 +131,18 @@ export function withoutLease(leases: Leases, space: Space, name: string): Leases
   if (leases.armed.size === 1 && leases.paged === undefined) return NO_LEASES;
   const { nextEnd, postponed, newest, lastEnd } = leases;
   const byEnd = mapDelete(leases.byEnd, endKey(known));
-  const next = {
+  const bytes = bytesOfLease(known);
+  return {
     armed: mapDelete(leases.armed, space + name),
     byEnd,
     nextEnd: nextEnd === dueAt(known) ? earliestIn(byEnd) : nextEnd,
     postponed: known.retryAt === undefined ? postponed : postponed - 1,
     newest,
     lastEnd,
+    longNameBytes: leases.longNameBytes - (bytes - LEASE_BYTES),
+    soonBytes: leases.soonBytes - (known.isSoon ? bytes : 0),
+    paged: leases.paged,
   };
-  return withCounts(next, leases, known, -1);
 }
 
 /**

@@ -18,6 +18,8 @@ export interface Tunable {
   /** The smallest value that makes sense; all are whole numbers. */
   readonly least: number;
   readonly most?: number;
+  /** The setting tunes a protection that is always on. The refusal of 0 says so. */
+  readonly isSafeguard?: true;
   readonly about: string;
 }
 

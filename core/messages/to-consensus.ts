@@ -135,7 +135,7 @@ type FromMembership =
       readonly roster: Roster;
       readonly leaving: readonly NodeId[];
       /** These get it only if no other node can. @internal */
-      readonly avoided?: readonly NodeId[];
+      readonly avoided: readonly NodeId[];
     }
   /** Hand over the leadership of a group to a healthy node, if one can take it. */
   | {
@@ -161,7 +161,7 @@ type FromMembership =
       readonly target: NodeId | undefined;
       readonly roster: Roster;
       /** Without a target, these get it only if no other node can. @internal */
-      readonly avoided?: readonly NodeId[];
+      readonly avoided: readonly NodeId[];
       readonly task: number;
     }
   /**

@@ -172,7 +172,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
         Math.min(MAX_WORK, writesApplied(opened.partition) - writesApplied(before.partition)),
     );
   if (raft.commit > before.raft.commit) closing.committed = added(closing.committed, group);
-  const closed: { -readonly [Field in keyof GroupState]: GroupState[Field] } = {
+  const closed: GroupState = {
     raft,
     partition: opened.partition,
     waiting: opened.waiting,
@@ -188,9 +188,8 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     locks,
     sequences: actors === undefined ? before.sequences : actors.sequences.blocks,
     resolver,
+    comparison: opened.comparison,
   };
-  // The states in the traces of earlier releases lack this field.
-  if (opened.comparison !== undefined) closed.comparison = opened.comparison;
   closing.groups = radixSet(closing.groups, group, closed);
 }
 

@@ -20,9 +20,9 @@ export function diskSilenceMs(work: DiskWork | undefined, now: MonotonicMs): num
   return now - Math.min(work.writesSince ?? now, work.readsSince ?? now, work.background?.since ?? now);
 }
 
-/** Whether the disk has had work without completing any for `stallMs`, the setting `diskStallMs`. 0 turns the check off. */
+/** Whether the disk has had work without completing any for `stallMs`, the setting `diskStallMs`. */
 export function isDiskStalled(work: DiskWork | undefined, now: MonotonicMs, stallMs: number): boolean {
-  return stallMs > 0 && diskSilenceMs(work, now) >= stallMs;
+  return diskSilenceMs(work, now) >= stallMs;
 }
 
 /** Notifies the membership actor when a stall begins or ends. Called after the events of a turn. */

@@ -12,8 +12,6 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   addresses: undefined,
   storages: undefined,
   checksIdentity: undefined,
-  namesItsRun: undefined,
-  checksReplicas: undefined,
   bootstrapWithout: undefined,
   zone: undefined,
   entities: undefined,

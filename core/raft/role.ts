@@ -106,7 +106,7 @@ function leaveLeadership<Image>(turn: RaftTurn<Image>): void {
   dropReads(turn);
   raft.lease = NO_LEASE;
   raft.peers = EMPTY_LIST;
-  if (raft.appendQuorum !== undefined) raft.appendQuorum = undefined;
+  raft.appendQuorum = undefined;
   raft.uncommittedBytes = 0;
   raft.transfer = undefined;
 }

@@ -70,11 +70,11 @@ export interface AppendQuorum {
   /** The first entry after either time goes to all followers. */
   readonly compareAt: MonotonicMs;
   readonly busyUntil: MonotonicMs;
-  /** When `watched` was chosen, and the mean time in which such entries are committed. Absent without `minAppendFallbackMs`. */
-  readonly watchedAt?: MonotonicMs;
-  readonly commitUs?: number;
+  /** When `watched` was chosen, and the mean time in which such entries are committed. */
+  readonly watchedAt: MonotonicMs;
+  readonly commitUs: number;
   /** For this many further commits, `fallbackAt` follows `commitUs`. */
-  readonly shortWaits?: number;
+  readonly shortWaits: number;
 }
 
 /** One member of a Raft group. A caller reads `role`, `leader`, `term`, `commit`, `config`, `snapshot` and `log`, and passes the rest on. @opaque */
@@ -137,7 +137,6 @@ export interface RaftState<Image> {
   /** Reads that wait for the confirmation of their round, oldest first. */
   readonly readRounds: Fifo<ReadRound>;
   readonly readQuorum?: ReadQuorum | undefined;
-  /** Absent without `appendFallbackMs`, as in the states of saved traces. */
   readonly appendQuorum?: AppendQuorum | undefined;
   /** Reads that arrived before the leader's first entry was committed. */
   readonly earlyReads: readonly number[];
@@ -325,6 +324,7 @@ export function restoreRaft<Image>(
     round: 0,
     readRounds: emptyFifo(),
     readQuorum: undefined,
+    appendQuorum: undefined,
     earlyReads: EMPTY_LIST,
     transfer: undefined,
     askedToCampaign: false,
@@ -358,7 +358,7 @@ export function restartRaft<Image>(
  * and one such object permanently slows all code that reads these states.
  */
 export function copyOfRaft<Image>(state: RaftState<Image>): RaftState<Image> {
-  const copy: RaftState<Image> & { appendQuorum?: AppendQuorum } = {
+  return {
     group: state.group,
     self: state.self,
     config: state.config,
@@ -386,6 +386,7 @@ export function copyOfRaft<Image>(state: RaftState<Image>): RaftState<Image> {
     round: state.round,
     readRounds: state.readRounds,
     readQuorum: state.readQuorum,
+    appendQuorum: state.appendQuorum,
     earlyReads: state.earlyReads,
     transfer: state.transfer,
     askedToCampaign: state.askedToCampaign,
@@ -396,8 +397,6 @@ export function copyOfRaft<Image>(state: RaftState<Image>): RaftState<Image> {
     rest: state.rest,
     busyAt: state.busyAt,
   };
-  if (state.appendQuorum !== undefined) copy.appendQuorum = state.appendQuorum;
-  return copy;
 }
 
 /** The configuration in force, with its index. */

@@ -5,6 +5,7 @@ import type { NodeId } from '../machine/units.js';
 import type { ClusterVersion } from '../versions/cluster-version.js';
 import { FIRST_REJOINED_ID } from '../placement/member-id.js';
 import type { InternalLimits } from './internal-limits.js';
+import { problemsWithRemoved } from './removed.js';
 import {
   DEFAULT_TUNING,
   OPTIONAL_TUNABLES,
@@ -32,10 +33,8 @@ export interface NodeOptions extends NodeTuning {
    * (`identity/`). The same on every node. Needs `meta`.
    */
   readonly checksIdentity?: boolean;
-  /** The node names its run when it asks for its identity, and ignores answers to its earlier runs. Servers set it. @internal */
-  readonly namesItsRun?: boolean;
-  /** The node notices where its replicas differ from those of its peers. Only old scenarios and tests lack it. @internal */
-  readonly checksReplicas?: boolean;
+  /** For exhaustive models, where the probes of the peers' health would add messages and a timer to each state. @internal */
+  readonly sendsNoProbes?: boolean;
   /**
    * Voters that need not answer when the cluster is created. A silent voter might hold the data of an existing cluster, so by
    * listing it the operator states that it does not.
@@ -128,6 +127,18 @@ const MAX_ZONE_LENGTH = 100;
 /** The errors in these options, as text; empty for none. */
 export function checkNodeOptions(given: ThreadedNodeOptions): readonly string[] {
   const options = withDefaultTuning(given);
+  const ofEntities = problemWithEntities(options.entities?.types ?? []);
+  return [
+    ...problemsWithCounts(options),
+    ...problemsWithRemoved(given),
+    ...problemsWithTuning(options),
+    ...problemsWithPlacement(options),
+    ...problemsWithMembers(options),
+    ...(ofEntities === undefined ? [] : [ofEntities]),
+  ];
+}
+
+function problemsWithCounts(options: FullNodeOptions): readonly string[] {
   const problems: string[] = [];
   for (const name of ['node', 'partitions'] as const) {
     const value = options[name];
@@ -140,6 +151,11 @@ export function checkNodeOptions(given: ThreadedNodeOptions): readonly string[] 
     problems.push(`threads must be a whole number from 1 to ${MAX_THREADS}, but is ${threads}`);
   if (threads > 1 && options.entities !== undefined)
     problems.push(`a node that hosts entities has one thread, but threads is ${threads}`);
+  return problems;
+}
+
+function problemsWithTuning(options: FullNodeOptions): readonly string[] {
+  const problems: string[] = [];
   for (const name of TUNABLE_NAMES) {
     const problem = problemWithTunable(name, options[name]);
     if (problem !== undefined) problems.push(problem);
@@ -165,7 +181,12 @@ export function checkNodeOptions(given: ThreadedNodeOptions): readonly string[] 
       );
     }
   }
-  const { voters, addresses, meta, zone = '' } = options;
+  return problems;
+}
+
+function problemsWithPlacement(options: FullNodeOptions): readonly string[] {
+  const problems: string[] = [];
+  const { meta, zone = '' } = options;
   if (zone.length > MAX_ZONE_LENGTH)
     problems.push(`zone must have at most ${MAX_ZONE_LENGTH} characters, but has ${zone.length}`);
   if (!meta && options.leadersTogether === 1) {
@@ -175,6 +196,12 @@ export function checkNodeOptions(given: ThreadedNodeOptions): readonly string[] 
       'replicationFactor, placementRebalancer and leaderBalancer need meta: group 0 has the partition map',
     );
   }
+  return problems;
+}
+
+function problemsWithMembers(options: FullNodeOptions): readonly string[] {
+  const problems: string[] = [];
+  const { voters, addresses, meta } = options;
   const joins = voters.length === 0 && meta;
   if (options.checksIdentity === true) {
     if (!meta) problems.push('checksIdentity needs meta: the roster records the data folder of each member');
@@ -197,6 +224,5 @@ export function checkNodeOptions(given: ThreadedNodeOptions): readonly string[] 
   if (addresses !== undefined && addresses.length !== voters.length) {
     problems.push(`addresses must be as many as voters, ${voters.length}, but are ${addresses.length}`);
   }
-  const ofEntities = problemWithEntities(options.entities?.types ?? []);
-  return ofEntities === undefined ? problems : [...problems, ofEntities];
+  return problems;
 }

@@ -62,7 +62,7 @@ export function openCommit<Own extends Commit>(commit: Own, now: MonotonicMs): C
 
 /** A copy of a commit, or a new one that `startCommit` is to begin. */
 export function commitFrom(from: CommitInput & Partial<Commit>): Commit {
-  const commit: CommitTurn['commit'] = {
+  return {
     transaction: from.transaction,
     parts: from.parts,
     checks: from.checks,
@@ -78,13 +78,9 @@ export function commitFrom(from: CommitInput & Partial<Commit>): Commit {
     decision: from.decision,
     tainted: from.tainted ?? false,
     refusal: from.refusal,
+    oneRound: from.oneRound,
+    revisions: from.revisions,
   };
-  // Other commits lack these fields, as in the states of saved traces.
-  if (from.oneRound === true) {
-    commit.oneRound = true;
-    commit.revisions = from.revisions;
-  }
-  return commit;
 }
 
 export function startCommit(turn: CommitTurn): void {

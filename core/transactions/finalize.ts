@@ -93,7 +93,7 @@ function freeze(turn: SessionTurn, waiters: readonly Waiter[]): void {
     parts,
     checks: checksBefore(turn, parts, locks),
     oneRound: isOneRound ? true : undefined,
-    isShort: !isOneRound && turn.context.shortCommits === true && mayBeShort(parts, false),
+    isShort: !isOneRound && mayBeShort(parts, false),
     waitsFor: onlySets === 'blind' ? 'nothing' : 'intents and locks',
     shownKey: session.lastKey,
     origin,

@@ -257,8 +257,6 @@ export interface SessionContext {
   readonly partitions: number;
   /** The map from key ranges to partitions; absent while the cluster has none. */
   readonly map?: PartitionMap | undefined;
-  /** Whether a commit may skip the prepare step in the partition that stores its decision; see `CommitInput.isShort`. */
-  readonly shortCommits?: boolean;
   /** Whether a commit may take one round; see `CommitInput.oneRound`. */
   readonly oneRoundCommits?: boolean;
   /** Whether partitions know `inBucket` of an observation. */

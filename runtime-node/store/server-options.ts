@@ -23,8 +23,8 @@ import { hosting } from './entities.js';
 import { sharesWithin, tuningWithin, withCacheInHeap } from './memory.js';
 import type { TracingOptions } from './observe/tracing-options.js';
 import type { ThreadOptions } from './threads/options.js';
+import { tuningOption } from './tuning-option.js';
 import type { AnyEffect } from '../../core/machine/effect.js';
-import { TUNABLE_NAMES } from '../../core/settings/tuning.js';
 import { CLIENT_LIMIT_NAMES } from '../http/limits.js';
 import {
   ANY,
@@ -95,11 +95,16 @@ export const SERVER: Known<ServerOptions> = {
   allowedOrigins: ANY,
   memoryBytes: ANY,
   threads: { count: ANY, balancing: ANY },
-  tuning: {
-    ...knownByName(TUNABLE_NAMES),
-    ...knownByName(['meta', 'checksIdentity', 'namesItsRun', 'clusterVersion', 'storages']),
-    ...knownByName(['addresses', 'bootstrapWithout', 'zone', 'entities']),
-  },
+  tuning: tuningOption([
+    'meta',
+    'checksIdentity',
+    'clusterVersion',
+    'storages',
+    'addresses',
+    'bootstrapWithout',
+    'zone',
+    'entities',
+  ]),
   page: { address: ADDRESS, file: ANY },
   backups: BACKUPS,
   tracing: { url: ANY },
@@ -134,7 +139,6 @@ export function nodeOptionsOf(
     ...DEFAULT_NODE_OPTIONS,
     leaseMs: Math.min(DEFAULT_NODE_OPTIONS.leaseMs, electionTimeoutMs),
     checksIdentity: options.tuning?.meta !== false,
-    ...{ namesItsRun: true, checksReplicas: true },
     ...tuningWithin(memoryLimit(options.memoryBytes)),
     ...shares,
     ...{ limits: { ...shares.limits, ...options.internalLimits } },

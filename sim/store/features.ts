@@ -4,7 +4,13 @@
  */
 
 import type { ThreadedNodeOptions } from '../../core/settings/options.js';
-import { DEFAULT_TUNING, type FullTuning, type TunableName } from '../../core/settings/tuning.js';
+import type { Tunable } from '../../core/machine/tunable.js';
+import {
+  DEFAULT_TUNING,
+  NODE_TUNING,
+  type FullTuning,
+  type TunableName,
+} from '../../core/settings/tuning.js';
 import { sizesOf } from '../faults/storm.js';
 import { takeTurns } from '../faults/turns.js';
 import { withTrueDrift } from './leases.js';
@@ -52,6 +58,10 @@ function periodsOf({ electionTimeoutMs }: NodeSettings): typeof VALUES {
   };
 }
 
+function isSafeguard(name: TunableName): boolean {
+  return (NODE_TUNING[name] as Tunable).isSafeguard === true;
+}
+
 /** A node that checks its identity, or has a meta partition, recovers this much slower. */
 const SLOWER = 3;
 
@@ -62,7 +72,9 @@ export function withFeatures(storm: KeyValueScenario): KeyValueScenario {
   const values = { ...VALUES, ...periodsOf(node) };
   const off: Partial<FullTuning> = WITHOUT_FEATURES;
   const valueOf = (name: TunableName): number =>
-    hasFeature(seed, name) ? sizesOf(seed)(name, values[name] ?? [DEFAULT_TUNING[name]]) : (off[name] ?? 0);
+    isSafeguard(name) || hasFeature(seed, name)
+      ? sizesOf(seed)(name, values[name] ?? [DEFAULT_TUNING[name]])
+      : (off[name] ?? 0);
   const names = Object.keys({ ...off, ...values }) as readonly TunableName[];
   const checksIdentity = hasFeature(seed, 'checksIdentity');
   return withTrueDrift({
@@ -77,8 +89,6 @@ export function withFeatures(storm: KeyValueScenario): KeyValueScenario {
         // A leader spares a follower only within this lag.
         ...(hasFeature(seed, 'appendFallbackMs') && node.maxPromotionLag === 0 && { maxPromotionLag: 100 }),
         ...(checksIdentity && { meta: true, checksIdentity }),
-        // Without these, nodes have known mistakes. So only saved scenarios lack them.
-        ...{ namesItsRun: true, checksReplicas: true },
       },
     },
     calm: checksIdentity && !node.meta ? { ...calm, limitMs: SLOWER * calm.limitMs } : calm,

@@ -34,7 +34,6 @@ export function lastingScenario(seed: number, turn: number): KeyValueScenario {
         meta: true,
         checksIdentity: true,
         leadersTogether: turn < 3 ? 0 : pick('with leaders together', [0, 0, 0, 1]),
-        ...{ namesItsRun: true, checksReplicas: true },
       },
     },
     ...lastingOfServers(seed, turn),

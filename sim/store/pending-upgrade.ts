@@ -20,8 +20,6 @@ import type { KeyValueScenario } from './settings.js';
 
 const US_PER_MS = 1_000;
 const FINALIZE_EVERY_US = 700_000;
-/** A finalization from this cluster version switches commits in one round on, in the middle of the faults. */
-const OLDEST_PENDING = 6;
 
 /** Gives some scenarios a pending upgrade. The rules of entities run handlers again by the newest rules, so theirs get none. */
 export function withPendingUpgrade(scenario: KeyValueScenario): KeyValueScenario {
@@ -29,9 +27,7 @@ export function withPendingUpgrade(scenario: KeyValueScenario): KeyValueScenario
   const isChosen = !hasFeature(seed, 'clusterVersion');
   if (!isChosen || !settings.node.meta || settings.entities === true) return scenario;
   const finalizeAtMs = drawBelow(streamOf(seed, 'fault', 'finalize'), calm.atMs, 0);
-  const from =
-    OLDEST_PENDING + drawBelow(streamOf(seed, 'fault', 'finalize'), CLUSTER_VERSION - OLDEST_PENDING, 1);
-  return { ...scenario, settings: { ...settings, upgrade: { from, finalizeAtMs } } };
+  return { ...scenario, settings: { ...settings, upgrade: { from: CLUSTER_VERSION - 1, finalizeAtMs } } };
 }
 
 export function finalizingUpgrade(

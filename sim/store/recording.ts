@@ -10,8 +10,10 @@ import type { Interruptions, RecordedMachine } from '../recording/format.js';
 import { openWith, type OpenedRecording, type RecordingOptions } from '../recording/open.js';
 import { missingCode, systemPlayer, type Player } from '../recording/player.js';
 import { reading, type RecordingFile, type Segment } from '../recording/segment.js';
+import type { Stored } from '../scenario/migrations/stored.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
+import { migrateNodeSettings } from './migrations/scenario.js';
 import { stormScenario } from './storm.js';
 import { keyValueSubject } from './trace/key-value-subject.js';
 import { redactedSubject } from './trace/redacted-subject.js';
@@ -56,15 +58,7 @@ function playerOf(segment: Segment, systems: readonly AnySystem[]): Player {
 }
 
 function nodePlayer(recorded: Extract<RecordedMachine, { type: 'Node' }>, hosted: HostedEntities): Player {
-  // A recording of an earlier release lacks these settings.
-  const options = {
-    appendFallbackMs: 0,
-    minAppendFallbackMs: 0,
-    healthyAfterMs: 0,
-    oneRoundCommits: 0,
-    scriptLockWaitMs: 0,
-    ...(recorded.options as Omit<NodeOptions, 'entities'>),
-  };
+  const options = migrateNodeSettings(recorded.options as Stored) as unknown as Omit<NodeOptions, 'entities'>;
   let counts: Interruptions[number][] = [];
   const timeLimit: TimeLimit = (_, batch) => {
     const count = counts.shift() ?? 0;

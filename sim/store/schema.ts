@@ -32,17 +32,12 @@ import {
 import { checkThreads, THREADS_SHAPE } from './threads/settings.js';
 import { checkHosted } from './side-clients/scenarios.js';
 
-/** The reference model lacks the rules of earlier cluster versions. */
-const OLDEST_MODELLED_VERSION = 6;
-
 const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(name)])) as Record<
   TunableName,
   Shape
 >;
 
-const node: Readonly<
-  Record<keyof NodeSettings | 'ephemeralBytes' | 'namesItsRun' | 'checksReplicas', Shape>
-> = {
+const node: Readonly<Record<keyof NodeSettings | 'ephemeralBytes', Shape>> = {
   ...tuning,
   ephemeralBytes: count('The memory for ephemeral keys and locks.', 1),
   meta: { type: 'truth', about: 'Whether the cluster keeps its roster, in a meta partition.' },
@@ -50,14 +45,6 @@ const node: Readonly<
     type: 'truth',
     about:
       'Whether nodes make sure that their storage has forgotten nothing before they take part. Needs meta.',
-  },
-  checksReplicas: {
-    type: 'truth',
-    about: 'Replicas compare their states, and one that differs gets a copy.',
-  },
-  namesItsRun: {
-    type: 'truth',
-    about: 'Whether a node that checks its identity ignores answers to its earlier runs.',
   },
 };
 
@@ -72,7 +59,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'record',
     about: 'The settings of every node.',
     fields: node,
-    optional: ['checksIdentity', 'namesItsRun', 'checksReplicas', 'ephemeralBytes', ...OPTIONAL_TUNABLES],
+    optional: ['checksIdentity', 'ephemeralBytes', ...OPTIONAL_TUNABLES],
   },
   keys: count('How many keys the clients share.', 1, 100_000),
   readPercent: count('The percentage of operations that are reads.', 0, 100),
@@ -102,8 +89,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
       },
       yielding: {
         type: 'truth',
-        about:
-          'Every second session yields at its first try, and a commit after a lost lock is a failure. Needs detectLostLocks.',
+        about: 'Every second session yields at its first try, and a commit after a lost lock is a failure.',
       },
     },
     optional: ['kind', 'orderly', 'yielding'],
@@ -159,7 +145,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'record',
     about: 'The upgrade of the cluster is pending at first.',
     fields: {
-      from: count('The cluster version at which it begins.', OLDEST_MODELLED_VERSION, CLUSTER_VERSION),
+      from: count('The cluster version at which it begins.', CLUSTER_VERSION - 1, CLUSTER_VERSION),
       finalizeAtMs: milliseconds('From when on an operator tries to finalize it.'),
     },
   },

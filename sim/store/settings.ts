@@ -81,7 +81,7 @@ export interface TransactionSettings {
   readonly orderly?: true;
   /**
    * Whether every second session gives up its locks to a conflicting transaction at its first attempt. A commit after a lost lock
-   * is then a failure. Needs `detectLostLocks`.
+   * is then a failure.
    */
   readonly yielding?: boolean;
 }
@@ -130,16 +130,12 @@ export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 /** The values that turn the optional features of a node off. Every scenario names these settings. */
 export const WITHOUT_FEATURES = {
   hotRevisions: MAX_HISTORY,
-  shortCommits: 0,
   oneRoundCommits: 0,
   scriptLockWaitMs: 0,
-  detectLostLocks: 0,
   maxJoinedWrites: 1,
   versionsPerBlock: 0,
   readFallbackMs: 0,
   appendFallbackMs: 0,
-  minAppendFallbackMs: 0,
-  healthyAfterMs: 0,
 };
 
 export type NodeSettings = Pick<FullTuning, keyof typeof WITHOUT_FEATURES> &

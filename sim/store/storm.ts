@@ -169,7 +169,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
         maxWaitingHolds: pick('waiting holds', [1, 10_000, 10_000]),
         maxAdminRequests: pick('admin requests', [1, 1_000, 1_000]),
         maxOpenReads: pick('open reads', [20, 1_000]),
-        expirySweepMs: pick('expiry sweep', [0, 100, 1_000]),
+        expirySweepMs: pick('expiry sweep', [10_000, 100, 1_000]),
         sequenceBlockSize: pick('sequence block', [1, 5, 50]),
         maxWaitingReservations: pick('waiting reservations', [1, 1_000]),
         maxSessions: pick('sessions', [3, 100_000, 100_000, 100_000]),

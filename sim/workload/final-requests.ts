@@ -105,7 +105,6 @@ function askAll<S, M, Q, A, D, I, O>(
     return answers === 0 && (due === 'all' || (due === 'one' && isInSilentGroup(node)));
   };
   run.clients.silent = healed;
-  // The first round keeps the numbers that saved scenarios rely on.
   const first = Math.max(settings.operationsPerClient, world.lasting ? (run.clients.lastNumber ?? 0) : 0) + 1;
   let unused = first;
   const busy = joiner(clients.length, () => done(unused));

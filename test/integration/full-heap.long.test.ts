@@ -1,4 +1,4 @@
-/** Real processes, of which one has a small heap. Leases with long names fill it quickly, because without sweeps none is paged. */
+/** Real processes, of which one has a small heap. Keys with long names fill it quickly, because their cache is as large as the limit of the heap. */
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -22,7 +22,14 @@ it.each([
     const cluster = await createRealCluster(
       1,
       1,
-      ['--partitions', '2', ...UNHURRIED_FLAGS, '--set', 'expirySweepMs=0', ...flags],
+      [
+        '--partitions',
+        '2',
+        ...UNHURRIED_FLAGS,
+        '--set',
+        'maxKeyBytesInMemory=1000000000,maxHeapPercent=40',
+        ...flags,
+      ],
       {
         nodeFlags: { 1: ['--max-old-space-size=128'] },
       },

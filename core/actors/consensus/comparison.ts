@@ -34,7 +34,7 @@ const KEPT_MARKS = 4;
 /** Whether the replicas of the group compare their states. */
 export function isCompared(turn: Turn, { raft: { config } }: OpenGroup): boolean {
   const isAlone = config.voters.length + config.outgoing.length + config.learners.length <= 1;
-  return turn.options.checksReplicas === true && !isAlone && isEnabled(turn, 'comparedStates');
+  return !isAlone && isEnabled(turn, 'comparedStates');
 }
 
 /** Takes a mark if the entry that was just applied begins a period, or is a leader's first one. */
@@ -56,8 +56,7 @@ function change(opened: OpenGroup, changes: Partial<Comparison>): void {
 }
 
 /** Forgets the marks of a state that a peer's snapshot or copy has replaced. */
-export function stateReplaced(turn: Turn, opened: OpenGroup): void {
-  if (turn.options.checksReplicas !== true) return;
+export function stateReplaced(opened: OpenGroup): void {
   opened.comparison = { ...NO_COMPARISON, isCopy: true, outvotedAt: opened.comparison?.outvotedAt };
 }
 

@@ -53,7 +53,7 @@ export function relieve({ raftTurn }: OpenGroup, roster: Roster, { targets, extr
 function healthiestTarget<Image>(
   turn: RaftTurn<Image>,
   roster: Roster,
-  avoided: readonly NodeId[] = [],
+  avoided: readonly NodeId[],
   isFit: (node: NodeId) => boolean = () => true,
 ): NodeId | undefined {
   return (

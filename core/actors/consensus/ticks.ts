@@ -78,10 +78,10 @@ function pauseOf(
   keys: LeaderView,
   locks: LeaderView,
 ): number | undefined {
-  const { electionTimeoutMs, expirySweepMs } = turn.options;
+  const { electionTimeoutMs } = turn.options;
   // The leases of prepared transactions are in no table yet, but their time is passing.
   // Only ticks end the wait for locks after a restore.
-  if ((hasPreparedLeases(opened) && expirySweepMs > 0) || opened.partition.clock?.locksFromMs !== undefined)
+  if (hasPreparedLeases(opened) || opened.partition.clock?.locksFromMs !== undefined)
     return lead.hasTicked || lead.isRefused === true ? electionTimeoutMs : 0;
   const firstEnd = Math.min(
     keys.leases.nextEnd ?? NEVER,
@@ -91,7 +91,7 @@ function pauseOf(
     lead.timerAt ?? NEVER,
   );
   if (firstEnd === NEVER) return hasUselessMarks(opened, keys, locks) ? electionTimeoutMs : undefined;
-  if (expirySweepMs === 0 || !isEnabled(turn, 'leaseClock')) return undefined;
+  if (!isEnabled(turn, 'leaseClock')) return undefined;
   const now = turn.now.monotonic;
   const endsSoon = Math.max(keys.leases.lastEnd, locks.leases.lastEnd) <= now + electionTimeoutMs;
   if (endsSoon && lead.timerAt === undefined) return undefined;

@@ -133,7 +133,6 @@ export function step(
     now: turn.now,
     partitions: turn.options.partitions,
     map: mapVersion(map) === 0 ? undefined : map,
-    shortCommits: turn.options.shortCommits === 1,
     oneRoundCommits: commitsInOneRound(turn) && turn.now.monotonic >= (own.contendedUntil ?? 0),
     validatesExpiry: isEnabled(turn, 'validatedExpiry'),
     observesBuckets: isEnabled(turn, 'bucketObservations'),

@@ -33,7 +33,7 @@ export function pageTimers(
   const view = groupView(turn, group);
   const { expirySweepMs } = turn.options;
   // Without a running lease clock, a forgotten timer would begin again.
-  if (leadOf(view)?.origin === undefined || expirySweepMs === 0) return false;
+  if (leadOf(view)?.origin === undefined) return false;
   // A timer that has fired has no wake-up. One that has failed must stay, so that `entity stuck` finds it.
   const firstAt = running.reduce(
     (at, { wakeUp, error }) => Math.min(at, error === undefined ? (mapGet(wakeUps, wakeUp)?.at ?? 0) : 0),

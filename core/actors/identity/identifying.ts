@@ -141,8 +141,15 @@ function askOthers(turn: Turn, own: IdentityActor): void {
   const askAt = monotonicMs(now.monotonic + 2 * options.heartbeatIntervalMs);
   own.state = { ...state, askAt: isDone ? undefined : askAt };
   if (isDone) return;
-  const run = options.namesItsRun === true && { run: turn.incarnation };
-  const ask: IdentityAsk = { type: 'IdentityAsk', storage, cluster, member, progress, address, ...run };
+  const ask: IdentityAsk = {
+    type: 'IdentityAsk',
+    storage,
+    cluster,
+    member,
+    progress,
+    address,
+    run: turn.incarnation,
+  };
   for (const other of othersOf(turn, state)) sendWhenDurable(turn, other, ask);
   // Handle the request locally too, because this node may be the leader of the meta partition.
   if (!turn.isMuted) enrol(turn, state.node, ask);

@@ -175,7 +175,7 @@ function executeConfirmed(
   if (refused !== undefined) return answer(turn, execution, refused);
   const { ephemeral } = presentState(own);
   if (isHeldUp(turn, own, execution, ephemeral.state)) return;
-  if (isAnyDue(ephemeral.leases, turn.now.monotonic) && beginsListing(turn, ephemeral.state, operation))
+  if (isAnyDue(ephemeral.leases, turn.now.monotonic) && beginsListing(ephemeral.state, operation))
     return answer(turn, execution, tryAgain(own.group, SWEEP_IS_BEHIND));
   const given = executeEphemeral(turn, own, execution);
   answer(turn, execution, executed(given, index));
@@ -201,10 +201,10 @@ function read(turn: Turn, own: KeyValues, execution: Execution, operation: ReadO
   const state = presentState(own);
   // After a downtime, any key that the leader has not found yet may be past its date.
   const isSearching = state.unseen?.space === 'key' && isEnabled(turn, 'keyDates');
-  if (isSearching && beginsListing(turn, partition, operation))
+  if (isSearching && beginsListing(partition, operation))
     return answer(turn, execution, tryAgain(own.group, 'the leader is still looking for expired keys'));
   const isBehind = isAnyDue(state.leases, turn.now.monotonic);
-  const awaitsSweep = (isBehind || isAnyEnding(state.leases)) && beginsListing(turn, partition, operation);
+  const awaitsSweep = (isBehind || isAnyEnding(state.leases)) && beginsListing(partition, operation);
   if (awaitsSweep && isBehind) return answer(turn, execution, tryAgain(own.group, SWEEP_IS_BEHIND));
   const lapsed = expiriesFor(turn, state, own.group, operation);
   if (lapsed !== undefined || ahead || awaitsSweep) {
@@ -234,8 +234,8 @@ const SWEEP_IS_BEHIND = 'many keys have expired at once, and the leader is still
  * Whether this is the first result page of a scan that may have more pages. Later pages are read at this page's timestamp, so
  * that timestamp must be after the expiry of all keys that have ended by now.
  */
-function beginsListing({ options }: Turn, contents: Contents, operation: Operation): boolean {
-  if (operation.type !== 'Scan' || operation.at !== undefined || options.expirySweepMs === 0) return false;
+function beginsListing(contents: Contents, operation: Operation): boolean {
+  if (operation.type !== 'Scan' || operation.at !== undefined) return false;
   return mayHaveMore(contents, operation);
 }
 

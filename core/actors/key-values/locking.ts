@@ -75,7 +75,7 @@ export function executeLocking(turn: Turn, own: KeyValues, operation: Transactio
           code: TransactionCode.locked,
           blocker: operation.transaction,
           ...shownUnder(turn, own, operation),
-          ...proofOf(turn, own, acquired.table, operation),
+          ...proofOf(own, acquired.table, operation),
         },
       };
     case 'Taken': {
@@ -107,14 +107,13 @@ function lockedBy(need: LockNeed): string {
  * the lock's number.
  */
 function proofOf(
-  { options }: Turn,
   own: KeyValues,
   table: LockTable,
   { transaction, needs: [need], yields }: AcquireTransactionLocks,
 ): Pick<TransactionOutcome, 'lockTerm' | 'grant'> {
   const lockTerm = presentState(own).term;
   if (yields === true && need !== undefined) return { lockTerm, grant: grantOf(table, transaction, need) };
-  return options.detectLostLocks === 1 ? { lockTerm } : {};
+  return { lockTerm };
 }
 
 /**

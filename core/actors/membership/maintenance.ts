@@ -24,7 +24,8 @@ import { send, type Turn } from '../turn.js';
 import { groupView, isMemberHere, leaderOf, leads, mapOf, rosterOf } from '../views.js';
 import { tasksDue } from './admin.js';
 import { maintainAt, takeRoster } from './groups-to-reconcile.js';
-import { avoidedField, relieve } from './node-health.js';
+import { unwantedLeaders } from '../../health/verdict.js';
+import { relieve } from './node-health.js';
 import { rosterIn } from './roster-in-log.js';
 import { isDraining, type GroupWork, type MembershipActor } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
@@ -191,7 +192,14 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
 
 function handOver(turn: Turn, own: MembershipActor, group: GroupId, roster: Roster): void {
   const leaving = leavingNow(turn, own);
-  send(turn, { to: 'consensus', type: 'HandOver', group, roster, leaving, ...avoidedField(own) });
+  send(turn, {
+    to: 'consensus',
+    type: 'HandOver',
+    group,
+    roster,
+    leaving,
+    avoided: unwantedLeaders(own.state.health),
+  });
 }
 
 /**
@@ -240,7 +248,7 @@ export function reconciled(
   const { movesLeft } = own.state;
   if (movesLeft === 0) return;
   own.state = withFields(own.state, { movesLeft: movesLeft - 1 });
-  const leaving = [...leavingNow(turn, own), ...(avoidedField(own).avoided ?? [])];
+  const leaving = [...leavingNow(turn, own), ...unwantedLeaders(own.state.health)];
   send(turn, { to: 'consensus', type: 'MoveLeader', group, roster, leaving });
 }
 

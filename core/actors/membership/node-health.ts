@@ -3,7 +3,7 @@
 import { radixGet } from '../../collections/radix-array.js';
 import { BUSY_BYTES, nextRound, probeReceived } from '../../health/measuring.js';
 import type { Probe } from '../../health/state.js';
-import { reliefOf, unwantedLeaders } from '../../health/verdict.js';
+import { reliefOf } from '../../health/verdict.js';
 import type { GroupId, NodeId } from '../../machine/units.js';
 import { memberOf } from '../../placement/roster.js';
 import { isEnabled } from '../../versions/cluster-version.js';
@@ -20,7 +20,7 @@ export function probeIfDue(turn: Turn, own: MembershipActor): void {
   const { options, now, write, durableWrite } = turn;
   const known = own.state.health;
   if (known !== undefined && now.monotonic < known.probeAt) return;
-  if (options.healthyAfterMs === 0 || !isEnabled(turn, 'nodeHealth')) return;
+  if (options.sendsNoProbes === true || !isEnabled(turn, 'nodeHealth')) return;
   const roster = rosterOf(turn);
   const others = roster.members
     .filter(({ node }) => node !== options.node)
@@ -72,10 +72,4 @@ export function relieve(turn: Turn, own: MembershipActor, group: GroupId): void 
   const targets = relief.targets.filter((target) => !leaving.some(({ node }) => node === target));
   const roster = rosterOfGroup(turn, group);
   send(turn, { to: 'consensus', type: 'Relieve', group, roster, relief: { ...relief, targets } });
-}
-
-/** The field of a message to consensus. It is absent if no peer is avoided, as in the traces of earlier releases. */
-export function avoidedField({ state }: MembershipActor): { readonly avoided?: readonly NodeId[] } {
-  const avoided = unwantedLeaders(state.health);
-  return avoided.length === 0 ? {} : { avoided };
 }

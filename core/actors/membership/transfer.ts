@@ -1,6 +1,6 @@
 /** Handing over the leadership of one group, as an operator asks. */
 
-import { avoidedPeers } from '../../health/verdict.js';
+import { avoidedPeers, unwantedLeaders } from '../../health/verdict.js';
 import { unreachable } from '../../machine/assert.js';
 import { NO_NODE, type NodeId } from '../../machine/units.js';
 import type { TransferLeadership } from '../../messages/admin.js';
@@ -9,7 +9,6 @@ import { memberOfNode, nameNodes } from '../../placement/roster.js';
 import type { ToMembership } from '../../messages/to-membership.js';
 import { send, type Turn } from '../turn.js';
 import { groupView, isHosted, leaderOf, leads, rosterOf, useRoute } from '../views.js';
-import { avoidedField } from './node-health.js';
 import type { AdminStage, AdminTask, MembershipActor } from './state.js';
 import { finish, keep, refusedAnswer, saveTask, taskNumbered } from './tasks.js';
 import { rosterOfGroup } from '../group-rosters.js';
@@ -31,7 +30,7 @@ export function beginTransfer(
     target,
     roster: rosterOfGroup(turn, group),
     task: task.number,
-    ...avoidedField(own),
+    avoided: unwantedLeaders(own.state.health),
   });
 }
 

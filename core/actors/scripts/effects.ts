@@ -137,8 +137,7 @@ function sessionOptionsOf(turn: Turn, run: ScriptRun, effect: BeginEffect): Sess
     ...(snapshotMs !== undefined && { readTimestamp: endOf(snapshotMs) }),
     asyncRelease,
     priority: priority ?? run.priority,
-    ...(turn.options.shortCommits === 1 &&
-      onlySets(run.evaluation.plan) && { onlySets: run.blind === undefined ? 'locked' : 'blind' }),
+    ...(onlySets(run.evaluation.plan) && { onlySets: run.blind === undefined ? 'locked' : 'blind' }),
   };
 }
 

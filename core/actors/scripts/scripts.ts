@@ -126,7 +126,7 @@ function requested(turn: Turn, own: Scripts, token: number, call: RunScript): vo
     own.slices += 1;
     if (startWithoutSession(turn, own, number, newRun(fields, first))) return;
   }
-  const run = newRun(fields, turn.options.shortCommits === 1 && onlySets(prepared.plan) ? first : undefined);
+  const run = newRun(fields, onlySets(prepared.plan) ? first : undefined);
   saveRun(own, number, run);
   stepped(turn, own, number, run, step);
 }

@@ -39,11 +39,11 @@ import { answered, saveRun, type ScriptRun, type Scripts, type Sessionless } fro
 const COMMIT_TIMEOUT_MS = 60_000;
 
 export function needsNoSession(turn: Turn, plan: Plan): boolean {
-  const { shortCommits, maxConcurrentScripts, maxTransactionMutations } = turn.options;
+  const { maxConcurrentScripts, maxTransactionMutations } = turn.options;
   // Admission control and limits apply only in sessions.
   const isLimited =
     maxConcurrentScripts > 0 || (maxTransactionMutations > 0 && plan.keys.length > maxTransactionMutations);
-  return shortCommits === 1 && !isLimited && joinsWrites(turn) && hasFixedKeys(plan);
+  return !isLimited && joinsWrites(turn) && hasFixedKeys(plan);
 }
 
 /** Starts to run a script's transaction without a session. Returns false, having done nothing, if the script needs a session after all. */

@@ -3,6 +3,7 @@
 import { Command, Help, InvalidArgumentError } from 'commander';
 
 import type { Tunable } from '../../../core/machine/tunable.js';
+import { problemWithRemoved } from '../../../core/settings/removed.js';
 import { NODE_TUNING, problemWithSetting, type NodeTuning } from '../../../core/settings/tuning.js';
 import { suggest } from '../../../sim/scenario/shape.js';
 import { CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';
@@ -28,6 +29,8 @@ export function parseSettings(text: string, known: Settings): Settings {
       settings = { ...KAHUNA_LIMITS.limits, ...KAHUNA_LIMITS.tuning, ...settings };
       continue;
     }
+    const removed = problemWithRemoved(name);
+    if (removed !== undefined) throw new InvalidArgumentError(`${removed}.`);
     const setting = Object.hasOwn(ALL_SETTINGS, name) ? ALL_SETTINGS[name] : undefined;
     if (setting === undefined) {
       throw new InvalidArgumentError(`there is no setting "${name}". ${suggest(name, NAMES)}`);

@@ -12,7 +12,7 @@ import type { NodeState } from '../../../core/node/state.js';
 import { describeNode, type NodeStatus } from '../../../core/node/status.js';
 import type { ClientAnswer } from '../../../core/operations/command.js';
 import { DEFAULT_NODE_OPTIONS, withDefaultTuning, type NodeOptions } from '../../../core/settings/options.js';
-import { TUNABLE_NAMES, type NodeTuning } from '../../../core/settings/tuning.js';
+import { type NodeTuning } from '../../../core/settings/tuning.js';
 import type { TransactionAnswer } from '../../../core/transactions/calls.js';
 import type { AdminPort } from '../../client/admin-port.js';
 import { COMMON, type CommonOptions } from '../../client/common/client-options.js';
@@ -25,6 +25,7 @@ import { StartRefused } from '../../support/start-refused.js';
 import { assembleNode, checkedOptions, openNodeData, type AssembledNode } from '../assembly.js';
 import { warnOfLargeCache, withCacheInHeap } from '../memory.js';
 import { entitiesIn, hosting, supervisorFor } from '../entities.js';
+import { tuningOption } from '../tuning-option.js';
 import { metricsPage } from '../metrics.js';
 import type { NodeHost } from '../node-host.js';
 import { createRequestMetrics } from '../observe/request-metrics.js';
@@ -78,7 +79,7 @@ const OPTIONS: Known<EmbeddedOptions> = {
   folder: TEXT,
   partitions: ANY,
   cluster: TEXT,
-  tuning: knownByName(TUNABLE_NAMES),
+  tuning: tuningOption(),
   watches: knownByName(Object.keys(WATCH_SETTINGS) as (keyof WatchSettings)[]),
   entities: ANY,
   log: ANY,
@@ -248,7 +249,6 @@ function nodeOptionsOf({
     addresses: [''],
     partitions,
     usesBackgroundLane: true,
-    ...{ checksReplicas: true },
   });
 }
 

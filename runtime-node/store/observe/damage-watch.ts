@@ -88,11 +88,10 @@ export function watchDamage(
 
   tell();
   void repeat(heal, (tookMs) => Math.max(HEAL_EVERY_MS, tookMs));
-  if (bytesPerSecond > 0)
-    void repeat(
-      () => scrubber.pass(bytesPerSecond),
-      (tookMs) => Math.min(Math.max(REST_FACTOR * tookMs, SHORTEST_REST_MS), LONGEST_REST_MS),
-    );
+  void repeat(
+    () => scrubber.pass(bytesPerSecond),
+    (tookMs) => Math.min(Math.max(REST_FACTOR * tookMs, SHORTEST_REST_MS), LONGEST_REST_MS),
+  );
   return { status, stop: () => stopping.abort() };
 }
 

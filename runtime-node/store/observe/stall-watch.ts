@@ -1,6 +1,7 @@
 /** Logs when the disk stalls, and when it responds again. */
 
 import type { NodeOptions } from '../../../core/settings/options.js';
+import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
 import type { MonotonicMs } from '../../../core/machine/units.js';
 import { diskSilenceMs, isDiskStalled } from '../../../core/node/disk-stall.js';
 import type { NodeState } from '../../../core/node/state.js';
@@ -15,7 +16,10 @@ const LOOK_EVERY_MS = 500;
 const REPEAT_MS = 60_000;
 
 /** Why the disk counts as stalled; undefined while it does not. */
-export function whyStalled({ diskStallMs = 0 }: NodeOptions, host: Watched): string | undefined {
+export function whyStalled(
+  { diskStallMs = DEFAULT_TUNING.diskStallMs }: NodeOptions,
+  host: Watched,
+): string | undefined {
   const [{ diskWork }, now] = [host.state(), host.now()];
   if (!isDiskStalled(diskWork, now, diskStallMs)) return undefined;
   const what = isDiskStalled(diskWork && { ...diskWork, readsSince: undefined }, now, diskStallMs)

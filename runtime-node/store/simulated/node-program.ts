@@ -92,8 +92,8 @@ const server = await startServer({
   tuning: {
     // Simulated clocks drift by up to 1 %, and lose a little more by rounding.
     maxClockDriftPercent: 2,
-    // With no reserve of free space, a full disk ends the node. Clients then use the other nodes, and do not get refusals.
-    minFreeDiskBytes: 0,
+    // A reserve beyond the disk's size has no effect, so a full disk ends the node. Clients then use the other nodes, and do not get refusals.
+    minFreeDiskBytes: Number.MAX_SAFE_INTEGER,
     ...(JSON.parse(process.env['WAVETANK_TUNING'] ?? '{}') as ServerOptions['tuning']),
   },
   limits,

@@ -52,8 +52,7 @@ export const leases: Lesson = {
 
 export const twoPhaseCommit: Lesson = {
   paper: 'Gray and Lamport, “Consensus on Transaction Commit”, section 3',
-  // Turn `shortCommits` off, so that the two phases of a commit are separate log entries.
-  cluster: { nodes: 3, partitions: 2, node: { shortCommits: 0, intentGraceMs: 1_000 } },
+  cluster: { nodes: 3, partitions: 2, node: { intentGraceMs: 1_000 } },
   prepare(stage) {
     const groups = [1, 2];
     const { up, replica } = stage.until((now) => groups.every((group) => isLevel(now, group)));
@@ -73,12 +72,12 @@ export const twoPhaseCommit: Lesson = {
     stage.until((now) => groups.every((group) => hasIntent(now, group)));
     return {
       text: [
-        `Node ${coordinator} coordinates a transaction that writes "${KEY}" and "${otherKey}". They lie in two groups. Both have prepared: each has stored a write intent, and waits for the decision.`,
-        'In classic two-phase commit, the participants are blocked while the coordinator is down. Here the decision is a record in a Raft group.',
+        `Node ${coordinator} coordinates a transaction that writes "${KEY}" and "${otherKey}". They lie in two groups. Both have prepared: each has stored a write intent, and waits to learn the outcome.`,
+        'In classic two-phase commit, the participants are blocked while the coordinator is down. Here the outcome follows from the logs of the groups, so they can find it themselves.',
       ],
       goals: [
         {
-          text: `Crash node ${coordinator} before it can decide.`,
+          text: `Crash node ${coordinator} before it tells them the outcome.`,
           isMet: (now) => !now.up.includes(coordinator) && groups.every((group) => hasIntent(now, group)),
           solve: (solver) => solver.act({ type: 'Crash', node: coordinator }),
         },
@@ -92,7 +91,7 @@ export const twoPhaseCommit: Lesson = {
         },
       ],
       conclusion:
-        'The participants ended the transaction without its coordinator. The first decision in the record counts, so both keys are written or neither is. Compare the column "keys" of both groups.',
+        'The participants ended the transaction without its coordinator. It is committed if both groups have its writes, so both keys are written or neither is. Compare the column "keys" of both groups.',
     };
   },
 };

@@ -6,7 +6,7 @@
 
 import { chainOf } from '../../../core/backup/catalog.js';
 import { endOfMillisecond } from '../../../core/backup/cut.js';
-import { formatOf, type Manifest } from '../../../core/backup/manifest.js';
+import { type Manifest } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { waitCovering } from '../../../core/backup/lock-wait.js';
@@ -15,7 +15,6 @@ import { groupId, nodeId, wallMs } from '../../../core/machine/units.js';
 import { MAX_EARLIER_EXPIRIES } from '../../../core/partition/earlier-expiries.js';
 import { RETENTION_POLICIES_KEY } from '../../../core/operations/hold-command.js';
 import { decodePolicies } from '../../../core/partition/mvcc/policies.js';
-import { CLUSTER_VERSIONS } from '../../../core/versions/cluster-version.js';
 import { ownsKey } from '../../../core/partition/ranges/ownership.js';
 import { describeSpan, type KeySpan } from '../../../core/keys/key-span.js';
 import { isReplyKey } from '../../../core/keys/row-keys.js';
@@ -184,8 +183,7 @@ function checkPolicies({ backup, fail }: Case, meta: Reference, { policies }: Re
   const [found, wanted] = [policies, value ? decodePolicies(value) : []].map((all) =>
     JSON.stringify(all, ['prefix', 'keepRevisions', 'keepMs', 'removeAfterMs']),
   );
-  if (found !== wanted && formatOf(backup.manifest) >= CLUSTER_VERSIONS[4].backupFormat)
-    fail('restores equal the store', `it has the policies ${found}, not ${wanted}`);
+  if (found !== wanted) fail('restores equal the store', `it has the policies ${found}, not ${wanted}`);
 }
 
 /** The restored cluster has the same range boundaries, and each key is in exactly the partition that serves it. */

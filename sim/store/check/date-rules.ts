@@ -39,7 +39,7 @@ const ROUNDING_MS = 5;
 const REPORT_EXPIRES_MS = 10_000;
 
 export function createDateRules({ nodes, settings }: KeyValueScenario, nowUs: () => number): DateRules {
-  const { maxClockErrorMs = NODE_TUNING.maxClockErrorMs.default, healthyAfterMs = 0 } = settings.node;
+  const { maxClockErrorMs = NODE_TUNING.maxClockErrorMs.default } = settings.node;
   const { maxClockDriftPercent } = settings.node;
   const founders = Array.from({ length: nodes }, (_, i) => i + 1);
   /** By node: the least and the most that its wall clock was ahead of true time. */
@@ -57,11 +57,7 @@ export function createDateRules({ nodes, settings }: KeyValueScenario, nowUs: ()
   const ofMajority = (valueOf: (node: number) => number): number =>
     Math.max(...[...electorates.values()].map((voters) => reachedByMajority(voters.map(valueOf))));
   const aheadMs = (): number => ofMajority((node) => most[node] ?? -Infinity);
-  // Without probes, a leader cannot tell a delayed report from a clock that is as far behind as its own.
-  const behindMs = (): number =>
-    healthyAfterMs === 0
-      ? -Math.min(...least.filter(Number.isFinite))
-      : ofMajority((node) => -(least[node] ?? Infinity));
+  const behindMs = (): number => ofMajority((node) => -(least[node] ?? Infinity));
   const earlyMs = (): number => Math.max(0, aheadMs() + behindMs());
 
   return {

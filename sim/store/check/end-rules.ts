@@ -38,8 +38,6 @@ export interface EndRules {
 }
 
 export interface NodeFacts {
-  /** Whether the node periodically removes expired entries and logs the passage of time. */
-  readonly sweeps: boolean;
   /** Whether it has the feature `validatedExpiry`. */
   readonly validates: boolean;
   /** A key must have ended by its date if its `expires` is before this wall time (`date-rules.ts`). */
@@ -157,7 +155,7 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
             });
       }
     },
-    noted(before, { raft, partition, keyValues, locks }, nowMs, { sweeps, validates, overdueBefore }) {
+    noted(before, { raft, partition, keyValues, locks }, nowMs, { validates, overdueBefore }) {
       const mine = ofNode(raft.self);
       if (raft.role !== 'leader') {
         if (before?.raft.role === 'leader') mine.delete(raft.group);
@@ -185,7 +183,7 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
         });
       leadership.overdueBefore = overdueBefore;
       if ((keyValues?.leases.paged ?? locks?.leases.paged) !== undefined) leadership.hasPaged = true;
-      if (!sweeps || !sweepsAll(keyValues, nowMs) || !sweepsAll(before?.keyValues, nowMs))
+      if (!sweepsAll(keyValues, nowMs) || !sweepsAll(before?.keyValues, nowMs))
         leadership.unsureUntilMs = nowMs;
     },
     checkShown(node, reference, operation, { index, told, nowMs: answeredMs, isLogged }) {

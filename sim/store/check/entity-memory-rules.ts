@@ -36,12 +36,7 @@ export function checkEntityMemory(
     const room = shares.timerBytes / shares.partitions;
     if (led.paged !== undefined && led.paged !== earlier.paged)
       checkSpans(led.paged, room / 4, `the timers ${where}`);
-    if (
-      led.armed !== earlier.armed &&
-      shares.sweeps &&
-      hasLeaseClock(before, group) &&
-      hasLeaseClock(after, group)
-    )
+    if (led.armed !== earlier.armed && hasLeaseClock(before, group) && hasLeaseClock(after, group))
       checkTimers(earlier, led, { room, soonMs }, `the timers ${where}`);
     if (led.active !== earlier.active) checkWaiting(earlier, led, shares, `the waiting messages ${where}`);
     if (led.courier.memory === earlier.courier.memory) return;

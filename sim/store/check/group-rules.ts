@@ -84,7 +84,6 @@ export function checkGroups(
     keeping.check(known, group);
     if (known?.partition !== group.partition) clocks?.checkPartition(group.raft.self, id, group.partition);
     ends.noted(known, group, nowMs, {
-      sweeps: ofNode.expirySweepMs !== 0 && hasFeature(after.membership, 'leaseClock'),
       validates: hasFeature(after.membership, 'validatedExpiry'),
       // A worker thread hears of the clocks late.
       overdueBefore:

@@ -41,7 +41,7 @@ const BOUNDS = [
 
 type Bound = (typeof BOUNDS)[number];
 
-/** The same fields as in `NodeOptions`; scenarios that are older than a setting lack it, and nodes then have its default. */
+/** The same fields as in `NodeOptions`. An absent one has its default. */
 export type Bounds = Partial<Pick<NodeTuning, Bound | 'expirySweepMs'>> & {
   readonly partitions?: number;
   /** @internal */
@@ -59,7 +59,6 @@ export function boundsOf(given: Bounds): Bounds {
   const shares = {
     ...limitsOf(given),
     partitions: given.partitions ?? 1,
-    sweeps: given.expirySweepMs !== 0,
     ephemeralBytes: given.ephemeralBytes,
   };
   return {

@@ -24,8 +24,6 @@ import { PropertyBroken } from '../../world/state.js';
 
 export interface Shares extends InternalLimits {
   readonly partitions: number;
-  /** Without sweeps, a leader keeps all leases that it has begun. */
-  readonly sweeps: boolean;
   readonly ephemeralBytes?: number | undefined;
 }
 
@@ -36,7 +34,7 @@ export function demand(isKept: boolean, what: () => string): void {
 export function checkGroupMemory(before: GroupState | undefined, after: GroupState, shares: Shares): void {
   for (const owner of ['keyValues', 'locks'] as const) {
     const leases = after[owner]?.leases;
-    if (leases !== undefined && leases !== before?.[owner]?.leases && shares.sweeps)
+    if (leases !== undefined && leases !== before?.[owner]?.leases)
       checkLeases(leases, shares, `the leases of group ${after.raft.group} on node ${after.raft.self}`);
   }
   for (const space of ['persistent', 'ephemeral'] as const) {

@@ -68,7 +68,7 @@ function nodeLimitsOf(given: NodeLimits): NodeLimits {
     maxInflightBytes,
     electionTimeoutMs,
     heartbeatIntervalMs,
-    expirySweepMs = 0,
+    expirySweepMs = NODE_TUNING.expirySweepMs.default,
   } = given;
   return {
     maxPromotionLag,

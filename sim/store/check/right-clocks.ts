@@ -19,8 +19,7 @@ const HARMLESS: readonly Fault['type'][] = [
 ];
 
 export function watchRightClocks(observer: NodeObserver, scenario: KeyValueScenario): NodeObserver {
-  const isMeasured =
-    (scenario.settings.node.healthyAfterMs ?? 0) > 0 && scenario.settings.upgrade === undefined;
+  const isMeasured = scenario.settings.upgrade === undefined;
   if (!(isMeasured ? hasEqualClocks(scenario) : hasRightClocks(scenario))) return observer;
   return {
     ...observer,

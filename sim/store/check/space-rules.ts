@@ -47,7 +47,7 @@ export function createSpaceRules(minFreeDiskBytes: number, taken?: () => ThreadS
       if (event.type !== 'RequestReceived' || !('admin' in event.request)) continue;
       const { admin } = event.request;
       if (admin.type !== 'ReportSpace') continue;
-      const isLow = admin.freeBytes < minFreeDiskBytes;
+      const isLow = admin.freeBytes < minFreeDiskBytes && admin.totalBytes >= 4 * minFreeDiskBytes;
       wasLow ||= isLow;
       wasWell ||= !isLow;
       if (isLow) low.add(node);

@@ -3,6 +3,7 @@
  * completions that it has received, and not the node's own record of them.
  */
 
+import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import type { NodeState } from '../../../core/node/state.js';
@@ -25,7 +26,7 @@ const MAX_MISSED_HEARTBEATS = 3;
 
 /** Wraps an observer so that it also checks that a leader with a stalled disk hands over its groups. */
 export function watchStalls(observer: NodeObserver, timing: Timing): NodeObserver {
-  const { diskStallMs = 0, heartbeatIntervalMs } = timing;
+  const { diskStallMs = DEFAULT_TUNING.diskStallMs, heartbeatIntervalMs } = timing;
   const stalls = new Map<NodeId, Stall>();
   const look = (node: NodeId, stall: Stall, state: NodeState, now: number): void => {
     const kept = new Map<number, readonly number[]>();
@@ -55,7 +56,7 @@ export function watchStalls(observer: NodeObserver, timing: Timing): NodeObserve
       const stall = stalls.get(node);
       if (stall === undefined) {
         if (state.durableWrite < state.lastWrite) stalls.set(node, { since: now, kept: new Map() });
-      } else if (diskStallMs > 0 && now - stall.since >= diskStallMs) look(node, stall, state, now);
+      } else if (now - stall.since >= diskStallMs) look(node, stall, state, now);
       observer.stepped(node, before, turn, step, bent);
     },
   };

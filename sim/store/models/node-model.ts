@@ -62,8 +62,7 @@ const NODE = {
   heartbeatIntervalMs: 500,
   electionTimeoutMs: 1_000,
   quiesceAfterMs: 0,
-  // Probes would add messages and a timer to each state.
-  healthyAfterMs: 0,
+  sendsNoProbes: true,
   requestTimeoutMs: TIMEOUT_MS,
   forwardTimeoutMs: TIMEOUT_MS,
 };

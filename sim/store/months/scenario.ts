@@ -44,7 +44,6 @@ export function monthsScenario({
   const node: NodeSettings = {
     ...defaults,
     checksIdentity: true,
-    ...{ namesItsRun: true, checksReplicas: true },
     heartbeatIntervalMs: 3 * HOUR_MS,
     electionTimeoutMs: 9 * HOUR_MS,
     placementIntervalMs: 0,
@@ -56,7 +55,6 @@ export function monthsScenario({
     separateValuesFrom: pick('values apart for months', [1, 512]),
     maxValueBytesInMemory: pick('memory for values for months', [0, 1 << 20]),
     maxKeyBytesInMemory: pick('memory for keys for months', [0, 1 << 20]),
-    shortCommits: pick('short commits for months', [0, 1]),
     persistentRevisionRetentionAgeMs: HOUR_MS,
     persistentRevisionCleanupMs: 12 * HOUR_MS,
     removeDeadEntriesAfterMs: HOUR_MS,

@@ -36,8 +36,8 @@ export function withCutPromotion(scenario: KeyValueScenario): KeyValueScenario {
   ];
   return {
     ...scenario,
-    // The sequence needs its leaders where it puts them, whatever their health.
-    settings: { ...settings, node: { ...settings.node, ...LONG_LOGS, healthyAfterMs: 0 } },
+    // The sequence needs its leaders where it puts them, so a node that was unwell may lead again at once.
+    settings: { ...settings, node: { ...settings.node, ...LONG_LOGS, healthyAfterMs: 1 } },
     faults: [...planned, ...faults.filter((fault) => fault.atMs >= endMs && !changesMembers(fault))],
   };
 }

@@ -82,7 +82,6 @@ function transactionWork(seed: number): Work {
   const yielding = pick('range yielding', [false, false, true]);
   return {
     settings: { transactions: { percent: 100, keys: 9, insists: false, yielding, ...(kind && { kind }) } },
-    ...(yielding && { node: { detectLostLocks: 1 } }),
     keys: kind === undefined ? [...keys.lists, ...keys.bank] : keys[kind],
     clients: 4,
     operations: 14,

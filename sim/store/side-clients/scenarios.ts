@@ -52,7 +52,6 @@ export function addSideClients(
     ...(ranges && { rangeMoveBatchKeys: sizesOf(seed)('bulky batches', [16, 256]) }),
   };
   const joining = sideClients.includes('pairs') && {
-    shortCommits: 1,
     maxJoinedWrites: Math.max(node.maxJoinedWrites ?? 1, 4),
   };
   return {

@@ -75,7 +75,6 @@ export function createTransactionLoad(
   settings: TransactionSettings,
   ofStore: Pick<KeyValueSettings, 'node' | 'tinyLimits' | 'partitions'>,
 ): TransactionLoad {
-  const hasShortCommits = ofStore.node.shortCommits === 1;
   const isLimited =
     (ofStore.node.maxTransactionMutations ?? 0) > 0 ||
     ofStore.tinyLimits?.includes('transactionLocks') === true;
@@ -133,12 +132,12 @@ export function createTransactionLoad(
         plainly(front, { client, kind, dice, settings, name, open, marking }, done);
         return true;
       }
-      // With `shortCommits` the store runs scripts through different code, so make half of these transactions scripts.
+      // The store runs scripts through different code, so make half of these transactions scripts.
       const isOfScripts = kind === 'lists' || kind === 'registers';
-      const scriptsOfEight = isOfScripts && hasShortCommits ? 4 : kind === 'lists' ? 1 : 0;
+      const scriptsOfEight = isOfScripts ? 4 : 0;
       if (kind !== 'knots' && settings.keys > 1 && dice.below(8, 9) < scriptsOfEight) {
         const attempt = open(client, kind, 'script');
-        const reads = hasShortCommits && kind === 'lists' && dice.below(4, 8) > 0;
+        const reads = kind === 'lists' && dice.below(4, 8) > 0;
         runScript(front, { attempt, dice, keys: settings.keys, mine: name, reads }, () => {
           if (attempt.ending === 'unknown') client.alias += 1;
           else front.reach(`script ${attempt.ending}`);

@@ -14,7 +14,6 @@ type Change = (storm: KeyValueScenario) => KeyValueScenario;
 export const ONE_ROUND: Partial<NodeSettings> = {
   oneRoundCommits: 1,
   // Only scripts without a session leave their settling for later.
-  shortCommits: 1,
   maxJoinedWrites: 4,
   maxConcurrentScripts: 0,
   maxScripts: 10_000,

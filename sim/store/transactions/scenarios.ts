@@ -153,18 +153,18 @@ export function shortenCommits(scenario: KeyValueScenario): KeyValueScenario {
   const { settings } = scenario;
   return {
     ...scenario,
-    settings: { ...settings, node: { ...settings.node, shortCommits: 1, oneRoundCommits: 0 } },
+    settings: { ...settings, node: { ...settings.node, oneRoundCommits: 0 } },
   };
 }
 
-/** If the scenario has transactions, makes some of them yield their locks to other writers, and makes all of them detect lost locks. */
+/** If the scenario has transactions, makes some of them yield their locks to other writers. */
 export function addYielding(scenario: KeyValueScenario): KeyValueScenario {
   const { settings } = scenario;
   if (settings.transactions === undefined) return scenario;
   const transactions = { ...settings.transactions, yielding: true };
   return {
     ...scenario,
-    settings: { ...settings, transactions, node: { ...settings.node, detectLostLocks: 1 } },
+    settings: { ...settings, transactions },
   };
 }
 

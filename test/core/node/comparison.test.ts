@@ -9,7 +9,7 @@ import { get, groupOf, set, startReadyCluster, textOf, type InFlight, type TestC
 
 type Filter = (one: InFlight) => boolean;
 
-const COMPARING = { checksReplicas: true, quiesceAfterMs: 500 };
+const COMPARING = { quiesceAfterMs: 500 };
 const STALE: ClientCall = { operation: { type: 'Get', key: 'a', mode: 'stale' } };
 const FEW_ENTRIES = {
   snapshotEveryEntries: 8,

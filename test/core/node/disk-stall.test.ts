@@ -4,7 +4,7 @@ import { KeyValueCode } from '../../../core/operations/command.js';
 import { get, set, startReadyCluster, type TestCluster } from './support.js';
 
 /** Without probes, which would notice a slow disk earlier. */
-const STALL = { diskStallMs: 2_000, healthyAfterMs: 0 };
+const STALL = { diskStallMs: 2_000, healthyAfterMs: 1 };
 let token = 100;
 
 /** Time passes, with a write to the leader in every heartbeat interval. */

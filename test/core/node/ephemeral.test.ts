@@ -142,7 +142,7 @@ describe('an ephemeral operation', () => {
   });
 
   it('looks at what is over by the leader’s clock', () => {
-    const node = startReadyNode({ expirySweepMs: 0 });
+    const node = startReadyNode({ expirySweepMs: 3_600_000 });
     const ask = (token: number, request: ClientCall): number | undefined => {
       node.turn({ type: 'RequestReceived', token, request: ephemeral(request) });
       return node.answers.get(token)?.code;

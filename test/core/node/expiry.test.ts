@@ -26,16 +26,19 @@ import {
   type TestNode,
   groupOf,
 } from './support.js';
-import type { ClientCall } from '../../../core/operations/command.js';
+import type { ClientCall, Command } from '../../../core/operations/command.js';
 
-/** Sweeping is off, so only the keys that a request touches expire. */
-const ASKED_ONLY = { expirySweepMs: 0 };
+/** No timer sweeps in time, so only a request starts a sweep. */
+const ASKED_ONLY = { expirySweepMs: 3_600_000 };
 
 function ask(node: TestNode, token: number, request: ClientCall): number | undefined {
   node.turn({ type: 'RequestReceived', token, request });
   while (node.underWay.length > 0) node.complete();
   return node.answers.get(token)?.code;
 }
+
+/** Leaves out the sweeps and ticks that a read causes. */
+const isRead = ({ operation }: Command): boolean => operation.type === 'Get' || operation.type === 'Scan';
 
 function armedIn(node: TestNode): number {
   const { keyValues, locks } = groupOf(node.state, groupId(1));
@@ -57,7 +60,8 @@ describe('a lease', () => {
     node.now += node.options.heartbeatIntervalMs;
     node.turn({ type: 'TimerFired' });
 
-    expect(node.group().applied - applied).toBe(64);
+    // One entry is the sweep that the first read has started.
+    expect(node.group().applied - applied).toBe(1 + 64);
     expect(tokens.map((token) => node.answers.get(token)?.code)).toEqual(
       tokens.map(() => LockCode.lockDoesNotExist),
     );
@@ -143,12 +147,13 @@ describe('a read that finds something over', () => {
     while (node.underWay.length > 0) node.complete();
 
     expect(early).toBe(false);
-    expect(commandsAfter(node, applied)).toMatchObject([
+    const commands = commandsAfter(node, applied);
+    expect(commands.filter(isRead)).toMatchObject([
       { operation: { type: 'Get', key: 'k' }, lapsed: [{ space: 'key', name: 'k' }] },
     ]);
     expect(node.answers.get(2)).toMatchObject({
       code: KeyValueCode.doesNotExist,
-      servedAt: { group: 1, index: applied + 1 },
+      servedAt: { group: 1, index: applied + 1 + commands.findIndex(isRead) },
     });
   });
 
@@ -175,7 +180,7 @@ describe('a read that finds something over', () => {
 
     ask(node, 4, call({ type: 'Scan', prefix: 'p/', limit: 10 }));
 
-    expect(lapsesOf(commandsAfter(node, applied))).toEqual(['key p/a', 'key p/c']);
+    expect(lapsesOf(commandsAfter(node, applied).filter(isRead))).toEqual(['key p/a', 'key p/c']);
     expect(node.answers.get(4)).toMatchObject({ items: [{ key: 'p/b' }] });
   });
 
@@ -204,7 +209,7 @@ describe('a read that finds something over', () => {
     const proposed = commandsAfter(cluster.node(leader), applied);
     cluster.pass(500);
 
-    expect(lapsesOf(proposed)).toEqual(['key k']);
+    expect(lapsesOf(proposed.filter(isRead))).toEqual(['key k']);
     expect(cluster.node(other).answers.get(2)).toMatchObject({ code: KeyValueCode.doesNotExist });
   });
 
@@ -213,7 +218,7 @@ describe('a read that finds something over', () => {
     cluster.pass(LEASE_BY_LEADER_MS + 10);
     cluster.ask(other, 2, get('k'));
     cluster.settle(({ message }) => message.type !== 'Group' || message.message.type !== 'Append');
-    const proposed = lapsesOf(commandsAfter(cluster.node(leader), 2));
+    const proposed = lapsesOf(commandsAfter(cluster.node(leader), 2).filter(isRead));
     const early = cluster.node(other).answers.has(2);
 
     cluster.pass(3_500, away(leader));

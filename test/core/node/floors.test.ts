@@ -171,7 +171,7 @@ describe('a hold', () => {
   });
 
   it('is not counted by the floor once it is over, whether it was swept or not', () => {
-    const node = startReadyNode({ ...OPTIONS, expirySweepMs: 0 });
+    const node = startReadyNode({ ...OPTIONS, expirySweepMs: 3_600_000 });
     const asked = (token: number, request: ClientCall) => {
       node.turn({ type: 'RequestReceived', token, request });
       while (node.underWay.length > 0) node.complete();

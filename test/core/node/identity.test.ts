@@ -8,7 +8,7 @@ import { KeyValueCode } from '../../../core/operations/command.js';
 import { defined } from '../../support/defined.js';
 import { get, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
-const OPTIONS = { meta: true, checksIdentity: true, namesItsRun: true, partitions: 2 };
+const OPTIONS = { meta: true, checksIdentity: true, partitions: 2 };
 
 function without(...nodes: readonly number[]): (one: InFlight) => boolean {
   return ({ from, to }) => !nodes.includes(from) && !nodes.includes(to);

@@ -108,7 +108,7 @@ describe('writes that arrive together', () => {
   });
 
   it('find keys and locks expired, and get their own times to live', () => {
-    const { cluster, leader } = started({ expirySweepMs: 0 });
+    const { cluster, leader } = started({ expirySweepMs: 3_600_000 });
     answersTo(cluster, leader, setFor(950, 'a'), setFor(950, 'b'), acquire('one'), acquire('one', 950, 's'));
     cluster.pass(LEASE_BY_LEADER_MS + 20);
 

@@ -223,7 +223,7 @@ describe('what is committed under the keys of a lock', () => {
   });
 
   it('is not shown where somebody else is about to write it, nor what is over and not yet said to be', () => {
-    const { cluster, tell } = start({ expirySweepMs: 0 });
+    const { cluster, tell } = start({ expirySweepMs: 3_600_000 });
     tell(prepare('B', [staged(K, 'new')]));
     expect(tell(show('A'))).toMatchObject({ keys: [{ key: OTHER }] });
     tell(unlock('A'));

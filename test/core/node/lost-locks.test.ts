@@ -76,17 +76,14 @@ describe('after a change of leader', () => {
     expect(driver.commit(1, id).code).toBe(SessionCode.committed);
   });
 
-  it.each([
-    [LONG, { code: SessionCode.committed }],
-    [YIELD, LOST],
-  ])('without detectLostLocks, %j ends with %j', (options, answer) => {
-    const driver = new Driver(3, { detectLostLocks: 0 });
-    const id = driver.start(1, options);
+  it('a transaction that had a yielding lock is aborted', () => {
+    const driver = new Driver(3);
+    const id = driver.start(1, YIELD);
     driver.do(1, id, lock(A));
 
     changeLeader(driver);
 
-    expect(driver.commit(1, id)).toMatchObject(answer);
+    expect(driver.commit(1, id)).toMatchObject(LOST);
   });
 
   it('a script is told to run again', () => {
@@ -115,9 +112,11 @@ function stallCommit({ cluster }: Driver, node: number, id: Timestamp, type: str
 }
 
 it('a commit whose decision comes after recovery has aborted it is refused', () => {
-  const driver = new Driver(3, { shortCommits: 0, intentGraceMs: 200 });
+  const driver = new Driver(3, { intentGraceMs: 200 });
   const node = (driver.cluster.leader(A < B ? 1 : 2).id % 3) + 1;
-  const id = driver.start(node);
+  const id = driver.start(node, { readValidation: 'trackAndValidate' });
+  // With a key that is only read, the decision has a step of its own.
+  driver.do(node, id, read(keyIn(3)));
   for (const key of [A, B]) driver.do(node, id, put(key, 'late'));
 
   stallCommit(driver, node, id, 'Decide', 1_500);

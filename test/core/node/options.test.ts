@@ -34,6 +34,25 @@ describe('checkNodeOptions', () => {
     expect(problems.join('\n')).toContain(words);
   });
 
+  it.each(['shortCommits', 'detectLostLocks'])('refuses the removed setting %s', (name) => {
+    expect(checkNodeOptions({ ...good, [name]: 1 })).toEqual([
+      expect.stringMatching(`^the setting ${name} was removed: .*Leave it out$`),
+    ]);
+  });
+
+  it.each([
+    'minAppendFallbackMs',
+    'healthyAfterMs',
+    'expirySweepMs',
+    'diskStallMs',
+    'scrubBytesPerSecond',
+    'minFreeDiskBytes',
+  ])('refuses to turn %s off', (name) => {
+    expect(checkNodeOptions({ ...good, [name]: 0 })).toEqual([
+      expect.stringMatching(`^${name} .* cannot be turned off`),
+    ]);
+  });
+
   it.each(['keepEntries', 'leaseMs', 'maxClockDriftPercent'])('takes 0 for %s', (name) => {
     expect(checkNodeOptions({ ...good, [name]: 0 })).toEqual([]);
   });

@@ -99,7 +99,6 @@ it('retention loads one leaf for each key while nothing is due, and later remove
   const node = withLongHistory({
     persistentRevisionRetentionAgeMs: 20_000,
     persistentRevisionCleanupMs: 5_000,
-    scrubBytesPerSecond: 0,
   });
 
   expect(pass(node, 12_000)).toBe(2);

@@ -216,7 +216,7 @@ it.each([
 });
 
 describe('after hotRevisions was changed back on one node', () => {
-  const BLOCKS = { ...OFTEN, versionsPerBlock: 2, checksReplicas: true };
+  const BLOCKS = { ...OFTEN, versionsPerBlock: 2 };
   const ROUNDS = [0, 1, 2, 3, 4, 5];
   const WRITTEN = KEYS.flatMap((key) => ROUNDS.map((round) => `${key} ${round}`));
 

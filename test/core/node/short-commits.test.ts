@@ -58,11 +58,14 @@ it.each([
   `begin ${BOTH} end`,
   `${BOTH} nx`,
 ])('a script has the same answer with and without locks: %s', (source) => {
-  const [short, long] = [1, 0].map((shortCommits) => {
-    const driver = new Driver(1, { shortCommits });
-    for (const key of [A, B, B, B]) driver.plain(1, set(key, 'old'));
-    return [run(driver, source), ...[A, B].map((key) => textOf(driver.plain(1, get(key))))];
-  });
+  // A script with an admission limit has a session, and the read makes it take locks.
+  const [short, long] = [source, source.replace('set', `get "${keyIn(3)}" set`)].map(
+    (script, maxConcurrentScripts) => {
+      const driver = new Driver(1, { maxConcurrentScripts });
+      for (const key of [A, B, B, B]) driver.plain(1, set(key, 'old'));
+      return [run(driver, script), ...[A, B].map((key) => textOf(driver.plain(1, get(key))))];
+    },
+  );
 
   expect(short?.[0]).toBeDefined();
   expect(short).toEqual(long);

@@ -118,18 +118,6 @@ describe('a leader', () => {
     expect(leadOf(node).ephemeral.state.applied).toBe(2);
   });
 
-  it('does none of it when it is told to leave what is over', () => {
-    const node = startReadyNode({ expirySweepMs: 0 });
-    node.turn({ type: 'RequestReceived', token: 1, request: setFor(LEASE_MS, 'k') });
-    finish(node);
-    const { applied } = node.group();
-
-    passTo(node, node.now + 10_000);
-
-    expect(node.group().applied).toBe(applied);
-    expect(leadOf(node).sweepAt).toBeUndefined();
-  });
-
   it('finds what earlier leaders armed, some at a time', () => {
     const keys = 1_500;
     const cluster = startReadyCluster(3, { expirySweepMs: 200 });

@@ -40,9 +40,9 @@ const cases = Object.keys(READS).flatMap((read) =>
 describe.each(cases)('after $read, a $locking transaction that $end (ephemeral: $isEphemeral)', (given) => {
   const space = given.isEphemeral ? ({ ephemeral: true } as const) : {};
 
-  /** Without sweeps, only the commit itself can find an expiry. */
+  /** With such rare sweeps, only the commit itself can find an expiry. */
   function commitAfter(expiresMs: number | undefined, meanwhile: (driver: Driver) => unknown): number {
-    const driver = new Driver(1, { expirySweepMs: 0 });
+    const driver = new Driver(1, { expirySweepMs: 3_600_000 });
     driver.plain(1, call({ ...put(KEY, 'v'), ...(expiresMs && { expiresMs }), ...space }));
     const id = driver.start(1, { locking: given.locking, readValidation: 'trackAndValidate' });
     driver.do(1, id, { ...READS[given.read], ...space } as SessionOperation);
@@ -69,7 +69,7 @@ it.each([
   ['in one partition', {}, []],
   ['in one round', {}, [ELSEWHERE]],
   ['that is short', { oneRoundCommits: 0 }, [ELSEWHERE]],
-  ['that is long', { shortCommits: 0 }, [ELSEWHERE]],
+  ['that is long', {}, [ELSEWHERE, keyIn(3)]],
 ] as const)('a commit %s does not overwrite an extension', (_, options, others) => {
   const driver = new Driver(1, options);
   driver.plain(1, setFor(HOUR_MS, KEY));
@@ -78,7 +78,7 @@ it.each([
     driver.do(1, id, { type: 'Extend', key: KEY, expiresMs: (2 + place) * HOUR_MS });
     for (const key of others) driver.do(1, id, { type: 'Get', key });
   });
-  for (const key of others) driver.do(1, ids[1] as never, put(key, 'v'));
+  for (const key of others.slice(0, 1)) driver.do(1, ids[1] as never, put(key, 'v'));
 
   const codes = ids.map((id) => driver.commit(1, id).code);
 

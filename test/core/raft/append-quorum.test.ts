@@ -178,7 +178,7 @@ describe('the wait for a silent follower', () => {
     },
   );
 
-  it('is about appendFallbackMs with minAppendFallbackMs 0', () => {
-    expect(waitAfter(0, { minAppendFallbackMs: 0 })).toBeGreaterThanOrEqual(10);
+  it('is about appendFallbackMs if minAppendFallbackMs is longer', () => {
+    expect(waitAfter(0, { minAppendFallbackMs: 1_000 })).toBeGreaterThanOrEqual(10);
   });
 });

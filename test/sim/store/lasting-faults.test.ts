@@ -23,7 +23,7 @@ long.it.each([
 
   const without = run({
     ...scenario,
-    settings: { ...settings, node: { ...settings.node, healthyAfterMs: 0 } },
+    settings: { ...settings, node: { ...settings.node, ...{ sendsNoProbes: true } } },
   });
 
   expect(without.failure?.property).toBe(law);

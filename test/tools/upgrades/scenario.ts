@@ -75,9 +75,7 @@ export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeS
     checksIdentity: true,
     appendFallbackMs: pick('append fallback', [0, 20]),
     // All that a node must leave out until the upgrade is finalized.
-    shortCommits: 1,
     oneRoundCommits: 1,
-    detectLostLocks: 1,
     hotRevisions: 1,
     maxKeyBytesInMemory: pick('key memory after the upgrade', [0, 3_000, 1 << 20]),
   };

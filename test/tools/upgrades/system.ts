@@ -183,7 +183,7 @@ function begin(
         settings.transactions &&
         createTransactionLoad(front, settings.transactions, {
           partitions: settings.partitions,
-          node: { ...settings.node, shortCommits: 1 },
+          node: settings.node,
         });
       clients = startClients(opened, scenario.workload, {
         ...keyValueLoad(settings, createStamps(), transactions?.perform),

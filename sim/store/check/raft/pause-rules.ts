@@ -7,7 +7,7 @@ import type { Raft } from './group-history.js';
 import { isQuorum } from './quorum.js';
 import type { GroupLimits } from './state-rules.js';
 
-/** The times of the node's newest pause. The declarations of the core leave this field out, and earlier releases lack it. */
+/** The times of the node's newest pause. The declarations of the core leave this field out. */
 export function pauseOf(state: NodeState): Pause | undefined {
   return (state as { readonly pause?: Pause }).pause;
 }

@@ -42,6 +42,22 @@ describe('a scenario of a release', () => {
   );
 });
 
+it('a scenario with removed settings, or with a safeguard turned off, opens with the defaults', () => {
+  const today = scenarioOf('storm', 1);
+  const { healthyAfterMs: _, ...node } = today.settings.node;
+  const off = {
+    shortCommits: 0,
+    detectLostLocks: 0,
+    checksReplicas: false,
+    healthyAfterMs: 0,
+    expirySweepMs: 0,
+  };
+
+  const scenario = opened({ ...today, settings: { ...today.settings, node: { ...node, ...off } } });
+
+  expect(scenario.settings.node).toEqual({ ...node, expirySweepMs: 1_000 });
+});
+
 it.each([ALL_PROFILES, ...profileNames])('a scenario of the profile %s needs no conversion', (profile) => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const scenario = scenarioOf(profile, seed);

@@ -102,7 +102,7 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'health-balancer-returns',
       'the balancer gives groups to an avoided node',
-      edit('core/actors/membership/maintenance.ts', '...(avoidedField(own).avoided ?? [])', ''),
+      edit('core/actors/membership/maintenance.ts', '...unwantedLeaders(own.state.health)', ''),
     ),
     bug(
       'health-stop-to-avoided',
@@ -174,7 +174,11 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'spared-wait-fixed',
       'the wait ignores the commit time',
-      edit('core/raft/append-quorum.ts', 'if (minAppendFallbackMs === 0) return', 'if (true) return'),
+      edit(
+        'core/raft/append-quorum.ts',
+        'Math.max(minAppendFallbackMs,',
+        'Math.max(appendFallbackMs, minAppendFallbackMs,',
+      ),
     ),
     bug(
       'spared-wait-stretched',

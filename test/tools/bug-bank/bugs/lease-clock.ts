@@ -90,7 +90,11 @@ export const LEASE_CLOCK: readonly Bug[] = [
     bug(
       'no-ticks',
       'leaders never tick, so every restart begins every lease again',
-      edit('core/actors/consensus/ticks.ts', 'if (expirySweepMs === 0 ||', 'if (expirySweepMs >= 0 ||'),
+      edit(
+        'core/actors/consensus/ticks.ts',
+        'const endsSoon =',
+        'if (firstEnd !== NEVER) return undefined;\n  const endsSoon =',
+      ),
     ),
   ),
   under(

@@ -15,8 +15,8 @@ let urls: readonly string[];
 beforeAll(async () => {
   const ports = await freePorts(3);
   const peers = new Map(ports.map((port, index) => [index + 1, { host: HOST, port }]));
-  // A leader may move at any time, which by default aborts the sessions that have locks there.
-  const tuning = { ...UNHURRIED, detectLostLocks: 0 };
+  // A leader that moved to its preferred node would abort the sessions that have locks there.
+  const tuning = { ...UNHURRIED, placementIntervalMs: 0 };
   nodes = await Promise.all(
     ports.map((port, index) =>
       startService({ node: index + 1, peers, peerAddress: { host: HOST, port }, tuning }),
