@@ -24,7 +24,6 @@ export function probeIfDue(work: Work): void {
   const { state, now } = work;
   const { host, health: known, lastWrite, durableWrite } = state;
   if (known !== undefined && now.monotonic < known.probeAt) return;
-  if (state.tuning.healthyAfterMs === 0) return;
   const { config, self, uncommittedBytes } = work.group.raft;
   const others = membersOf(config)
     .filter((node) => node !== self)

@@ -29,8 +29,8 @@ const OF_REPLICATED = new Map<string, readonly [field: keyof Tuning, least: numb
   ['heartbeatIntervalMs', ['heartbeatIntervalMs', 1]],
   ['electionTimeoutMs', ['electionTimeoutMs', 1]],
   ['appendFallbackMs', ['appendFallbackMs', 0]],
-  ['minAppendFallbackMs', ['minAppendFallbackMs', 0]],
-  ['healthyAfterMs', ['healthyAfterMs', 0]],
+  ['minAppendFallbackMs', ['minAppendFallbackMs', 1]],
+  ['healthyAfterMs', ['healthyAfterMs', 1]],
   ['maxAppendBytes', ['maxAppendBytes', 1]],
   ['maxInflightAppends', ['maxInflightAppends', 1]],
   ['maxInflightBytes', ['maxInflightBytes', 1]],
@@ -73,9 +73,9 @@ export function problemWithHostSettings(
 ): string | undefined {
   for (const [name, value] of Object.entries(settings) as [string, number | undefined][]) {
     if (value === undefined || OF_EVERY_HOST.includes(name)) continue;
-    if ((isRecorded || isReplicated) && name === 'minFreeDiskBytes') continue;
-    const [field, least = 0] = (isReplicated ? OF_REPLICATED.get(name) : undefined) ?? [];
-    if (field === undefined) return noEffectOf(`the setting ${name}`, isReplicated);
+    const [, ofReplicated] = (isReplicated ? OF_REPLICATED.get(name) : undefined) ?? [];
+    const least = (isRecorded || isReplicated) && name === 'minFreeDiskBytes' ? 1 : ofReplicated;
+    if (least === undefined) return noEffectOf(`the setting ${name}`, isReplicated);
     if (!Number.isSafeInteger(value) || value < least)
       return `the setting ${name} must be a whole number of ${least} or more, but is ${value}`;
   }

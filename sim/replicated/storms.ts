@@ -74,8 +74,8 @@ export function drawSettings(
       maxSessionBytes: one('maxSessionBytes', [300, 100_000, 100_000]),
       maxPromotionLag: 8,
       appendFallbackMs: one('appendFallbackMs', [0, 20]),
-      minAppendFallbackMs: one('minAppendFallbackMs', [0, 2, 2, 2]),
-      healthyAfterMs: one('healthyAfterMs', [0, 2 * PACE_MS, 5 * PACE_MS, 5 * PACE_MS]),
+      minAppendFallbackMs: one('minAppendFallbackMs', [50, 2, 2, 2]),
+      healthyAfterMs: one('healthyAfterMs', [PACE_MS, 2 * PACE_MS, 5 * PACE_MS, 5 * PACE_MS]),
       ...drawTinyLimits(below, checksNode),
     },
   };

@@ -2,10 +2,13 @@
 
 import { withConverted, withoutFields, type Stored } from '../../scenario/migrations/stored.js';
 
+/** The value 0 turned these off. They get the defaults. */
+const SAFEGUARDS = ['minAppendFallbackMs', 'healthyAfterMs'];
+
 export function withCurrentSettings(scenario: Stored): Stored {
   return withConverted(scenario, 'settings', (settings) =>
     withConverted(withoutFields(settings, ['resultsAtMs', 'finalizedAtMs']), 'tuning', (tuning) =>
-      withoutFields(tuning, ['hasMarks']),
+      withoutFields(tuning, ['hasMarks', ...SAFEGUARDS.filter((name) => tuning[name] === 0)]),
     ),
   );
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { done, handCluster, map, type Cluster } from './cluster.js';
+import { done, handCluster, type Cluster } from './cluster.js';
 
 function slowDown(cluster: Cluster, node: number): void {
   cluster.delays = (from, to) => [from === node || to === node ? 150 : 0];
@@ -16,14 +16,6 @@ it('a slow leader hands over, once', () => {
 
   expect(cluster.leader()).not.toBe(1);
   expect(cluster.state(1).raft.term).toBe(term + 1);
-});
-
-it('a slow leader stays, and no node probes, with healthyAfterMs 0', () => {
-  const cluster = handCluster(map, { healthyAfterMs: 0 });
-
-  slowDown(cluster, 1);
-
-  expect([cluster.leader(), cluster.state(1).health]).toEqual([1, undefined]);
 });
 
 it('a node that was slow leads for a moment if an operator asks, and hands back', () => {

@@ -16,11 +16,27 @@ it('one default seed in twenty has a lasting condition, and the first a slow lea
   ]);
 });
 
-it('the saved scenario slow-leader is valid, and fails if the leader ignores its health', () => {
+it('the saved scenario slow-leader is valid, and fails if the nodes get no probes', () => {
   const text = readFileSync(join(import.meta.dirname, '../../../traces/replicated/slow-leader.json'), 'utf8');
   const saved = JSON.parse(text) as Storm;
-  const settings = { ...saved.settings, tuning: { ...saved.settings.tuning, healthyAfterMs: 0 } };
+  const deaf: typeof system = {
+    ...system,
+    machineOf: (scenario) => (node, version) => {
+      const machine = system.machineOf(scenario)(node, version);
+      const isProbe = (message: unknown): boolean => (message as { type: string }).type === 'Probe';
+      return {
+        ...machine,
+        step(state, turn) {
+          const step = machine.step(state, turn);
+          const effects = step.effects.filter(
+            (effect) => effect.type !== 'Send' || !effect.messages.every(isProbe),
+          );
+          return { ...step, effects };
+        },
+      };
+    },
+  };
 
   expect(runSystem(system, saved).verdict).toBe('valid');
-  expect(runSystem(system, { ...saved, settings }).failure?.property).toBe('sick is no worse than dead');
+  expect(runSystem(deaf, saved).failure?.property).toBe('sick is no worse than dead');
 });

@@ -50,7 +50,11 @@ export const SETTLING_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'prepared-lease-without-ticks',
       'no tick records the time while a transaction with a time to live is prepared',
-      edit('core/actors/consensus/ticks.ts', 'hasPreparedLeases(opened) || opened.partition.clock', 'opened.partition.clock'),
+      edit(
+        'core/actors/consensus/ticks.ts',
+        'hasPreparedLeases(opened) || opened.partition.clock',
+        'opened.partition.clock',
+      ),
     ),
     bug(
       'prepared-lease-not-in-snapshot',
