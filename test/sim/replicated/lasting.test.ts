@@ -23,14 +23,19 @@ it('the saved scenario slow-leader is valid, and fails if the nodes get no probe
     ...system,
     machineOf: (scenario) => (node, version) => {
       const machine = system.machineOf(scenario)(node, version);
-      const isProbe = (message: unknown): boolean => (message as { type: string }).type === 'Probe';
+      const isProbe = (message: unknown): boolean =>
+        (message as { body?: { type: string } }).body?.type === 'Probe';
       return {
         ...machine,
         step(state, turn) {
           const step = machine.step(state, turn);
-          const effects = step.effects.filter(
-            (effect) => effect.type !== 'Send' || !effect.messages.every(isProbe),
-          );
+          const effects = step.effects
+            .map((effect) =>
+              effect.type === 'Send'
+                ? { ...effect, messages: effect.messages.filter((each) => !isProbe(each)) }
+                : effect,
+            )
+            .filter((effect) => effect.type !== 'Send' || effect.messages.length > 0);
           return { ...step, effects };
         },
       };
