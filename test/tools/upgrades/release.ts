@@ -57,7 +57,8 @@ function reaches({ newestVersion }: Release, message: NodeMessage): boolean {
 
 /** A node of the release. All that it gets and gives goes through bytes, which one version writes and the other reads. */
 export function releaseNode(release: Release, options: NodeOptions): NodeMachine {
-  const machine = release.createNode(options);
+  // The servers of the release set this option.
+  const machine = release.createNode({ ...options, ...{ namesItsRun: true } });
   const toRelease = (stored: Stored): Stored =>
     readable(release.decodeStored(encodeStored(stored)), 'the release');
 
