@@ -339,7 +339,7 @@ it('a real cluster is shown live, and its recording has the states of the comman
   ]);
   onTestFinished(() => cluster.destroy());
   const nodes = [1, 2, 3];
-  nodes.forEach(cluster.start);
+  for (const node of nodes) cluster.start(node);
   const groupOf = async (node: number) => (await cluster.status(node))?.groups.find((one) => one.group === 1);
   await expect
     .poll(async () => (await Promise.all(nodes.map(groupOf))).every((one) => one?.leader), LONG_TIMEOUT)

@@ -25,7 +25,8 @@ export interface RealCluster {
   readonly endpoints: readonly string[];
   /** Where a node listens for the others. */
   peerAddress(node: number): string;
-  start(node: number): void;
+  /** @param more further arguments of `serve`, for this start. */
+  start(node: number, more?: readonly string[]): void;
   /** The node runs this `main.js` from its next start on. */
   setProgram(node: number, main: string): void;
   /** SIGTERM; returns when the process is gone, with its exit code. */
@@ -133,7 +134,7 @@ export async function createRealCluster(
   return {
     endpoints: nodes.map((node) => `http://127.0.0.1:${clientPort(node)}`),
     peerAddress,
-    start(node) {
+    start(node, more = []) {
       const child = spawn(
         process.execPath,
         [
@@ -147,6 +148,7 @@ export async function createRealCluster(
           ...['--listen', `127.0.0.1:${listenPort(node)}`],
           ...['--data', join(folder, `node-${node}`)],
           ...args,
+          ...more,
         ],
         {
           stdio: ['ignore', 'ignore', 'pipe'],

@@ -1,4 +1,4 @@
-/** Callers and idempotency keys while nodes of the last release take part. */
+/** Callers and idempotency keys from release 0.2.0 on, and beside nodes of the newest release. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { accessJson, tokenOf } from '../runtime-node/security/secure-node.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { untilLevel } from './level.js';
 import { CURRENT } from './program.js';
-import { releaseProgram } from './release.js';
+import { NEWEST_RELEASE, releaseProgram } from './release.js';
 
 const NODES = [1, 2, 3];
 const IDS = ['a', 'b', 'c', 'd', 'e', 'f'];
@@ -43,8 +43,8 @@ test('the messages of a user take effect once at every node, through an upgrade 
   let count = 0;
 
   async function run(program: string, nodes: readonly number[]): Promise<void> {
+    await Promise.all(nodes.map((node) => cluster.stop(node)));
     for (const node of nodes) {
-      if (cluster.pidOf(node) !== undefined) await cluster.stop(node);
       cluster.setProgram(node, program);
       cluster.start(node);
     }
@@ -66,7 +66,7 @@ test('the messages of a user take effect once at every node, through an upgrade 
   }
 
   await run(releaseProgram(3), NODES);
+  await run(CURRENT, NODES);
+  await run(releaseProgram(NEWEST_RELEASE), [1, 2]);
   await run(CURRENT, [1]);
-  await run(CURRENT, [2, 3]);
-  await run(releaseProgram(3), [1, 2]);
 });

@@ -76,22 +76,9 @@ export async function upgradedEntities() {
     },
 
     /** All nodes run this version. */
-    async expectPending(endpoints: readonly string[], clusterVersion: number): Promise<void> {
+    async expectPending(endpoints: readonly string[]): Promise<void> {
       await using client = clientOf(endpoints);
-      if (clusterVersion >= 3) {
-        expect(await client.entity(box, 'waiting').ask({ use: 'send' })).toBe(1);
-        return;
-      }
-      const asked = ids.map((use) => client.entity(box, use).ask({ use }));
-      for (const refusal of await Promise.all(
-        [...asked, all(client.list(box))].map((work) => work.catch(String)),
-      ))
-        expect(refusal).toContain('wavetank upgrade finalize');
-      const waiting = client.entity(box, 'waiting');
-      await waiting.ask({ use: 'after', ms: 0, then: 'send' });
-      await expect
-        .poll(async () => (await waiting.read())?.error, LONG_TIMEOUT)
-        .toContain('upgrade finalize');
+      expect(await client.entity(box, 'waiting').ask({ use: 'send' })).toBe(1);
     },
 
     async expectFinalized(endpoints: readonly string[]): Promise<void> {

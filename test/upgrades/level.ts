@@ -1,5 +1,8 @@
-/** The wait between two restarts of a rolling upgrade. */
+/** Waits for the replicas of a real cluster. */
 
+import { expect } from 'vitest';
+
+import type { MembersAnswer } from '../../runtime-node/support/member-answers.js';
 import type { RealCluster } from '../integration/real-cluster.js';
 import { pause } from './load.js';
 
@@ -16,6 +19,32 @@ export async function untilLevel(cluster: RealCluster, nodes: readonly number[])
       all.every((groups) =>
         groups.every(({ leader, applied }, at) => leader !== 0 && applied >= (goals?.[at] ?? 0)),
       )
+    )
+      return;
+  }
+}
+
+/** Waits until the replicas are at the same indexes, and fails if they differ there. */
+export async function untilSame(cluster: RealCluster, nodes: readonly number[]): Promise<void> {
+  for (; ; await pause()) {
+    const all = await Promise.all(nodes.map((node) => cluster.status(node)));
+    const variants = (field: 'applied' | 'digest') =>
+      new Set(all.map((status) => status?.groups.map((group) => group[field]).join())).size;
+    if (variants('applied') === 1) return expect(variants('digest')).toBe(1);
+  }
+}
+
+/** Until the new member of a node has replaced the old one in every group. */
+export async function untilReplaced(cluster: RealCluster, node: number): Promise<void> {
+  for (; ; await pause()) {
+    const answer = await fetch(`${cluster.endpoints[0]}/v1/cluster/members`);
+    const { members, unsettled, groups } = (await answer.json()) as MembersAnswer;
+    const member = members.find(({ nodeId }) => nodeId === node);
+    if (
+      member !== undefined &&
+      member.joinedVersion > 0 &&
+      member.votesIn === groups &&
+      unsettled.length === 0
     )
       return;
   }

@@ -20,6 +20,10 @@ export const RELEASE_COMMITS = {
   8: 'edcd616c',
 } as const;
 export type ReleaseNumber = keyof typeof RELEASE_COMMITS;
+export const ALL_RELEASES = Object.keys(RELEASE_COMMITS).map(Number) as readonly ReleaseNumber[];
+/** The only release whose nodes can run beside ours. */
+export const NEWEST_RELEASE: ReleaseNumber = 8;
+
 const BUILDS = join(ROOT, 'dist', 'previous-release');
 
 export function packedRelease(release: ReleaseNumber): string {

@@ -1,4 +1,4 @@
-/** Real processes of earlier releases and of this version in one cluster, under load. */
+/** Real processes of the newest release and of this version in one cluster, under load. */
 
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,16 +6,14 @@ import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 
 import { releaseOf } from '../../core/versions/cluster-version.js';
 import { createClient } from '../../runtime-node/client/index.js';
-import type { MembersAnswer } from '../../runtime-node/support/member-answers.js';
 import { createRealCluster, UNHURRIED_FLAGS, type RealCluster } from '../integration/real-cluster.js';
 import { long } from '../support/tiers.js';
 import { upgradedEntities } from './entities.js';
-import { untilLevel } from './level.js';
+import { untilLevel, untilReplaced, untilSame } from './level.js';
 import { COUNTERS, pause, startLoad, type Load } from './load.js';
 import { CURRENT, run } from './program.js';
-import { releaseProgram, type ReleaseNumber } from './release.js';
+import { NEWEST_RELEASE, releaseProgram } from './release.js';
 
-const NEWEST_RELEASE: ReleaseNumber = 8;
 const NODES = [1, 2, 3];
 /** A node that was away gets a snapshot. Leaders move only when their node stops, because the release refuses a new member during an election. */
 const SETTINGS = [
@@ -46,24 +44,13 @@ test('a cluster of the newest release is upgraded, and a node goes back, without
   await expectNothingLost(cluster, load);
 });
 
-long.it.each([
-  { beganAt: 1, from: 1 },
-  { beganAt: 2, from: 2 },
-  { beganAt: 1, from: 2 },
-  { beganAt: 3, from: 3 },
-  { beganAt: 4, from: 4 },
-  { beganAt: 2, from: 4 },
-  { beganAt: 5, from: 5 },
-  { beganAt: 6, from: 6 },
-  { beganAt: 7, from: 7 },
-  { beganAt: 8, from: 8 },
-] as const)(
-  'a cluster that began at version $beganAt and has version $from is upgraded, downgraded, upgraded again and finalized without a failed request',
+long.it.each([1, 2, 8] as const)(
+  'a cluster of the newest release that began at version %i is upgraded, downgraded, upgraded again and finalized without a failed request',
   // The test starts nodes some twenty times, which takes minutes on a busy computer.
   { timeout: 900_000 },
-  async ({ beganAt, from }) => {
-    const release = releaseProgram(from);
-    const name = releaseOf(from);
+  async (beganAt) => {
+    const release = releaseProgram(NEWEST_RELEASE);
+    const name = releaseOf(NEWEST_RELEASE);
     // The first release has no entities.
     const entities = beganAt > 1 ? await upgradedEntities() : undefined;
     const cluster = await createRealCluster(3, 5, [...SETTINGS, ...(entities?.flags ?? [])]);
@@ -77,7 +64,7 @@ long.it.each([
     };
     for (const node of NODES) start(node, releaseProgram(beganAt));
     await untilLevel(cluster, NODES);
-    if (beganAt < from) {
+    if (beganAt < NEWEST_RELEASE) {
       for (const node of NODES) await cluster.kill(node);
       for (const node of NODES) start(node, release);
       await untilLevel(cluster, NODES);
@@ -103,7 +90,7 @@ long.it.each([
         .split('\n')
         .slice(1, 4)
         .map((row) => row.split(/ {2,}/).slice(2)),
-    ).toEqual(['current', name, name].map((program) => [program, `${from}`]));
+    ).toEqual(['current', name, name].map((program) => [program, `${NEWEST_RELEASE}`]));
     expect(early).toEqual({
       code: 1,
       text: expect.stringContaining(`${name} still runs on nodes 2 and 3`),
@@ -111,23 +98,20 @@ long.it.each([
     expect(status.text).toContain('An upgrade is pending');
     expect(await metricsOf(cluster, 1)).toContain('wavetank_upgrade_pending 1');
     for (const node of [2, 3]) await restart(node, CURRENT);
-    // The newest release also runs at the earlier versions.
-    for (const node of NODES) await restart(node, node === 2 ? releaseProgram(NEWEST_RELEASE) : release);
-    if (from > 1) {
-      // A node that has lost its folder takes the version of the others, and can go back too.
-      await stopUnderLoad(cluster, load, 3);
-      rmSync(cluster.folderOf(3), { recursive: true });
-      start(3, CURRENT);
-      await untilReplaced(cluster, 3);
-      await restart(3, release);
-    }
+    for (const node of NODES) await restart(node, release);
+    // A node that has lost its folder takes the version of the others, and can go back too.
+    await stopUnderLoad(cluster, load, 3);
+    rmSync(cluster.folderOf(3), { recursive: true });
+    start(3, CURRENT);
+    await untilReplaced(cluster, 3);
+    await restart(3, release);
 
     cluster.start(4);
     const added = await wavetank('members', 'add', '4', '--learner', '--address', cluster.peerAddress(4));
     expect(added.code, added.text).toBe(0);
     for (const node of NODES) await restart(node, CURRENT);
     await untilLevel(cluster, [...NODES, 4]);
-    await entities?.expectPending(endpoints, from);
+    await entities?.expectPending(endpoints);
     expect(await load.fullWhile(() => wavetank('upgrade', 'finalize'))).toEqual({
       code: 0,
       text: expect.stringContaining('done: the cluster has version 9'),
@@ -198,23 +182,7 @@ async function expectNothingLost(cluster: RealCluster, load: Load): Promise<void
   expect(await Promise.all([...keys.keys()].map(onNode1))).toEqual([...keys.values()]);
   expect(await Promise.all(COUNTERS.map(onNode1))).toEqual(COUNTERS.map(() => `${transactions}`));
   expect(await client.keys.getText('often', { revision: 0 })).toBe('value 1');
-  while (!(await isSameEverywhere(cluster))) await pause();
-}
-
-/** Until the new member of a node has replaced the old one in every group. */
-async function untilReplaced(cluster: RealCluster, node: number): Promise<void> {
-  for (; ; await pause()) {
-    const answer = await fetch(`${cluster.endpoints[0]}/v1/cluster/members`);
-    const { members, unsettled, groups } = (await answer.json()) as MembersAnswer;
-    const member = members.find(({ nodeId }) => nodeId === node);
-    if (
-      member !== undefined &&
-      member.joinedVersion > 0 &&
-      member.votesIn === groups &&
-      unsettled.length === 0
-    )
-      return;
-  }
+  await untilSame(cluster, NODES);
 }
 
 /** A node that is busy for a moment is shown as silent. */
@@ -225,16 +193,4 @@ async function untilAllAnswer(ask: () => ReturnType<typeof run>): ReturnType<typ
 
 async function metricsOf(cluster: RealCluster, node: number): Promise<string> {
   return (await fetch(`${cluster.endpoints[node - 1]}/metrics`)).text();
-}
-
-/** False while replicas are at different indexes; fails where they differ at the same one. */
-async function isSameEverywhere(cluster: RealCluster): Promise<boolean> {
-  const all = (await Promise.all(NODES.map((node) => cluster.status(node)))).map(
-    (status) => status?.groups ?? [],
-  );
-  const variants = (field: 'applied' | 'digest') =>
-    new Set(all.map((groups) => groups.map((group) => group[field]).join())).size;
-  if (variants('applied') > 1) return false;
-  expect(variants('digest')).toBe(1);
-  return true;
 }

@@ -10,7 +10,7 @@ import { createRealCluster } from '../integration/real-cluster.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { untilLevel } from './level.js';
 import { CURRENT, run } from './program.js';
-import { releaseProgram } from './release.js';
+import { NEWEST_RELEASE, releaseProgram } from './release.js';
 import { OUTCOMES, sourceOf, type Stop } from './runs.js';
 import { startService } from './workflows.js';
 
@@ -27,7 +27,7 @@ const [order, bill] = ['order', 'bill'].map((name) =>
 type Workflow = ReturnType<typeof defineWorkflow<unknown, unknown, string>>;
 
 test.each([4, 5, 6, 7, 8] as const)(
-  'runs that the release of cluster version %i left at every kind of stop finish after a rolling upgrade, each charged once',
+  'runs that the release of cluster version %i left at every kind of stop finish after an upgrade, each charged once',
   { timeout: 900_000 },
   async (release) => {
     const service = await startService();
@@ -97,10 +97,12 @@ test.each([4, 5, 6, 7, 8] as const)(
       await untilCharged(id, 'unanswered');
       await runOf(id).cancel();
     });
-    for (const node of NODES) {
-      expect(await cluster.stop(node)).toBe(0);
-      cluster.setProgram(node, CURRENT);
-      cluster.start(node);
+    for (const nodes of release === NEWEST_RELEASE ? NODES.map((node) => [node]) : [NODES]) {
+      await Promise.all(nodes.map((node) => cluster.kill(node)));
+      for (const node of nodes) {
+        cluster.setProgram(node, CURRENT);
+        cluster.start(node);
+      }
       await untilLevel(cluster, NODES);
     }
     await eachOf(

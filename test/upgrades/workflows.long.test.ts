@@ -1,4 +1,4 @@
-/** Real processes of release 0.2.0 leave runs at every kind of step. They go on under mixed versions, and under this one. */
+/** Real processes of release 0.2.0 leave runs at every kind of step. They go on under this version. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ const [order, relay] = ['order', 'relay'].map((name) =>
 ) as [Workflow, Workflow];
 type Workflow = ReturnType<typeof defineEntity<{ output?: unknown; isDone?: true }, object, unknown>>;
 
-test('workflows that d1c15009 left half way finish after a rolling upgrade, each charged once', async () => {
+test('workflows that d1c15009 left half way finish after an upgrade, each charged once', async () => {
   const service = await startService();
   onTestFinished(() => service.close());
   const file = join(await temporaryFolder(), 'orders.mjs');
@@ -71,45 +71,32 @@ test('workflows that d1c15009 left half way finish after a rolling upgrade, each
     for (const id of RELAYS) await client.entity(relay, id).ask({ signal: step });
     for (const id of RELAYS) await expect.poll(() => service.keysOf(id)[step], LONG_TIMEOUT).toBe(1);
   }
-  async function restart(nodes: readonly number[], program: string): Promise<void> {
-    for (const node of nodes) {
-      expect(await cluster.stop(node)).toBe(0);
+  async function startAll(program: string): Promise<void> {
+    await Promise.all(NODES.map((node) => cluster.kill(node)));
+    for (const node of NODES) {
       cluster.setProgram(node, program);
       cluster.start(node);
-      await untilLevel(cluster, NODES);
-      await goOn();
     }
+    await untilLevel(cluster, NODES);
   }
-  for (const node of NODES) {
-    cluster.setProgram(node, releaseProgram(3));
-    cluster.start(node);
-  }
-  await untilLevel(cluster, NODES);
+  await startAll(releaseProgram(3));
   for (const id of RELAYS) await client.entity(relay, id).ask({ start: null });
 
-  await Promise.all([leaveHalfWay('mixed', 3_000), leaveHalfWay('pending', 8_000)]);
-  await restart([1], CURRENT);
-  await letGo('mixed');
-  await restart([2, 3], CURRENT);
+  await goOn();
+  await Promise.all([leaveHalfWay('pending', 8_000), leaveHalfWay('finalized', 20_000)]);
+
+  await startAll(CURRENT);
+  await goOn();
   await letGo('pending');
-  await Promise.all([expectDone('mixed'), expectDone('pending')]);
-  // Until the upgrade is finalized, the release can take the relays back.
-  await restart(NODES, releaseProgram(3));
-  await leaveHalfWay('finalized', 20_000);
-  await restart(NODES, CURRENT);
+  await expectDone('pending');
   const wavetank = (...args: string[]) =>
     run([...args, '--endpoints', endpoints.join(','), '--timeout', `${LONG_TIMEOUT.timeout}`]);
   expect((await wavetank('workflow', 'show', 'order/finalized-all')).text).toMatch(
     /^running[^]*1\.0\.0 +call pay +ended[^]*1\.2\.0 +receive +open/,
   );
   expect(
-    (await wavetank('workflow', 'list', 'order', '--prefix', 'mixed', '--status', 'done')).text,
+    (await wavetank('workflow', 'list', 'order', '--prefix', 'pending', '--status', 'done')).text,
   ).toContain(`${ALL_STOPS.length} runs`);
-  for (const command of [
-    ['workflow', 'terminate'],
-    ['entity', 'erase'],
-  ])
-    expect((await wavetank(...command, 'order/finalized-all')).text).toMatch(/^refused: .*upgrade finalize/);
   const finalized = await wavetank('upgrade', 'finalize');
   expect(finalized.code, finalized.text).toBe(0);
   await goOn();
@@ -121,7 +108,7 @@ test('workflows that d1c15009 left half way finish after a rolling upgrade, each
     await outputOf(relay, id).toEqual(relayed);
     expect(service.keysOf(id)).toEqual(Object.fromEntries(relayed.map((step) => [step, 1])));
   }
-  for (const batch of ['mixed', 'pending', 'finalized'])
+  for (const batch of ['pending', 'finalized'])
     for (const stop of ALL_STOPS)
       expect(service.keysOf(`${batch}-${stop}`), stop).toEqual({ before: 1, ...CHARGES[stop], after: 1 });
   expect(cluster.logs()).not.toMatch(/malformed|"level":"fatal"/);
