@@ -37,7 +37,7 @@ import { recoverUpgrade } from '../actors/membership/upgrade.js';
 import type { Slots } from '../partition/mvcc/version-blocks.js';
 import type { NodeOptions } from '../settings/options.js';
 import type { Stored } from '../messages/disk.js';
-import { META_GROUP } from '../placement/roster.js';
+import { META_GROUP, type Roster } from '../placement/roster.js';
 import { EMPTY_PARTITION } from '../partition/partition.js';
 import type { Entry } from '../raft/messages.js';
 import { nextDeadline, restoreRaft } from '../raft/state.js';
@@ -215,6 +215,12 @@ function recoveredValues({ generation, superseded, image }: RecoveredGroup): Gro
     superseded: fifoFrom(dead),
     ...(due.root && { cleaning: { due, from: at, write: writeNumber(0) } }),
   };
+}
+
+/** The newest roster in a node's records, committed or not. */
+export function storedRoster(stored: Boot<Stored>['stored']): Roster | undefined {
+  const { entries = [], snapshot } = recoverGroups(stored).get(META_GROUP)?.image ?? {};
+  return rosterInLog(entries) ?? rosterIn(snapshot?.state ?? EMPTY_PARTITION);
 }
 
 function restoreMembership(

@@ -178,11 +178,10 @@ export type Feature = (typeof CLUSTER_VERSIONS)[ClusterVersion]['features'][numb
 
 /** Oldest first. */
 export const KNOWN_VERSIONS = Object.keys(CLUSTER_VERSIONS).map(Number) as readonly ClusterVersion[];
-/**
- * The oldest cluster version that this program supports. Its nodes have no identity, and its partitions archive revisions by
- * other rules.
- */
+/** The oldest cluster version whose data this program reads. Its partitions archive revisions by other rules. */
 export const FIRST_CLUSTER_VERSION = 1;
+/** The oldest cluster version at which a node runs. A folder of an earlier one is converted to it when it is opened. */
+export const PREVIOUS_VERSION = 8;
 /** The version of a new cluster, and of an upgraded one after it is finalized. */
 export const CLUSTER_VERSION = 9;
 

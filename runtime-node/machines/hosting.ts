@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isPeerBusy } from '../../core/health/verdict.js';
 import { writeValue } from '../../core/data/tagged-json.js';
 import { withListsByEntry } from '../../core/machine/list-layout.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { Machine, StoredRecord } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
 import { withMeter, type Code } from '../../core/replicated/code.js';
 import { MAX_KEY_LENGTH, MAX_NODE } from '../../core/replicated/limits.js';
@@ -20,6 +20,7 @@ import {
 import { isPartKey } from '../../core/replicated/records.js';
 import type { RosterMember } from '../../core/replicated/roster.js';
 import type { ReplicatedState, Tuning } from '../../core/replicated/state.js';
+import { storedMembers } from '../../core/replicated/stored-members.js';
 import { longWaitMsOf } from '../../core/replicated/watches.js';
 import { APPEND_FALLBACK_MS, MIN_APPEND_FALLBACK_MS } from '../../core/raft/defaults.js';
 import type { ClusterVersion } from '../../core/versions/cluster-version.js';
@@ -31,6 +32,7 @@ import { formatAddress } from '../support/address.js';
 import { heapLimit } from '../support/memory-limit.js';
 import { BadRequest } from '../support/problem.js';
 import { StartRefused } from '../support/start-refused.js';
+import type { KnownMember } from '../upgrades/peer-versions.js';
 import { createAddressBook, LOOK_EVERY_MS, rosterAddress, type PeerTransport } from './addresses.js';
 import type { MachineContext, MachineRoutes } from './api.js';
 import { REPLICATED } from './cluster-name.js';
@@ -59,7 +61,9 @@ export interface Hosting extends MachineRoutes {
   /** @param clusterVersion that of the data folder. */
   machineAt(clusterVersion: ClusterVersion): Machine<unknown, unknown, unknown, unknown, unknown>;
   /** Whether that machine expects each list of `durableFields` in one record. */
-  hasWholeLists?(clusterVersion: ClusterVersion): boolean;
+  readonly hasWholeLists?: boolean;
+  /** For a machine whose members change: those that its records name. */
+  membersIn?(stored: readonly StoredRecord<unknown>[]): readonly KnownMember[];
   readonly isState?: (key: string) => boolean;
   /** For a machine whose members change: keeps the transport's peers current. `watch` is called after each turn. */
   follow?(
@@ -90,9 +94,6 @@ export interface Members {
 
 export type AnyHost = Host<unknown, unknown, unknown>;
 
-/** Earlier releases would find the lists of such a folder empty. */
-const LISTS_BY_ENTRY_FROM = 6;
-
 const LARGER_HEAP = 'with a larger heap (NODE_OPTIONS=--max-old-space-size=MB)';
 const OWN_HEAP_ADVICE: HeapAdvice = {
   refusal: 'the requests of clients are refused',
@@ -114,8 +115,6 @@ export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOp
     );
   const machine = deployment.machine(nodeId(node), peers.size);
   const byEntry = withListsByEntry(machine);
-  const hasWholeLists = (clusterVersion: ClusterVersion): boolean =>
-    byEntry === machine || clusterVersion < LISTS_BY_ENTRY_FROM;
   const addresses = new Map([...peers].map(([id, address]) => [id, formatAddress(address)]));
   let isHeapFull = false;
   return {
@@ -123,8 +122,8 @@ export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOp
     // The host cannot tell which requests add data.
     heapGuard: () => ({ advice: OWN_HEAP_ADVICE, report: (isFull) => void (isHeapFull = isFull) }),
     whyBusy: () => (isHeapFull ? OWN_HEAP_FULL : undefined),
-    machineAt: (clusterVersion) => (hasWholeLists(clusterVersion) ? machine : byEntry),
-    hasWholeLists,
+    machineAt: () => byEntry,
+    hasWholeLists: byEntry === machine,
     members: () => Promise.resolve({ addresses, version: 0, canChange: false, isSettled: true }),
     problemWith: (request) =>
       deployment.accepts(request) ? undefined : 'this system does not accept the request (clients.accepts)',
@@ -191,6 +190,7 @@ export function replicatedHosting(
       return { addresses, version: answer.rosterVersion, canChange: true, isSettled: answer.isSettled };
     },
     isState: isPartKey,
+    membersIn: storedMembers,
     problemWith: problemWithRequest,
     withCaller: (request: object, caller) =>
       'command' in request || 'commands' in request ? { ...request, caller } : request,

@@ -66,7 +66,7 @@ export const PROCESS: Known<Omit<ProcessOptions, 'limits'>> = {
   peerAddress: ADDRESS,
   tls: IDENTITY,
   adminApiKeys: ANY,
-  nodeAuth: { mode: ANY, tls: ANY, secret: ANY, formerSecret: ANY, identity: IDENTITY, thumbprints: ANY },
+  nodeAuth: { mode: ANY, tls: ANY, secret: ANY, identity: IDENTITY, thumbprints: ANY },
   security: {
     tls: TLS_FILES,
     accessFile: ANY,

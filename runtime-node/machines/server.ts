@@ -22,7 +22,7 @@ import { startParts } from '../support/open-parts.js';
 import { StartRefused } from '../support/start-refused.js';
 import { packageVersion } from '../support/version.js';
 import { openTransport } from '../transport/transport.js';
-import { versionToJoin } from '../upgrades/joining.js';
+import { refuseOldPeers, versionToJoin } from '../upgrades/peer-versions.js';
 import { upgradeFamilies } from '../upgrades/reporting.js';
 import { createMachineApi, type MachineBackups } from './api.js';
 import { fullClusterName } from './cluster-name.js';
@@ -120,6 +120,7 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
   return startParts(async (parts) => {
     const security = openSecurity(options, log);
     parts.add('security', security.close);
+    const asker = { ...options, ...cluster, nodeAuth: security.nodeAuth };
     const { storage, stored } = await openScrubbedData(
       {
         folder: options.dataFolder,
@@ -129,14 +130,15 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
         // A user's protocol may not tolerate a node that has lost its data, so a damaged folder is never replaced by an empty one.
         hasOthers: false,
         keepsOldFormat: true,
-        beginsInOldFormat: () => versionToJoin({ ...options, ...cluster, nodeAuth: security.nodeAuth }),
+        versionOfNewFolder: () => versionToJoin(asker),
+        beforeConversion: (records) => refuseOldPeers(asker, hosting.membersIn?.(records) ?? []),
         log,
       },
       'nothing',
     );
     parts.add('storage', () => storage.close());
     const clusterVersion = storage.clusterVersion ?? CLUSTER_VERSION;
-    const hasWholeLists = hosting.hasWholeLists?.(clusterVersion) === true;
+    const hasWholeLists = hosting.hasWholeLists === true;
     const recorder =
       options.record && (await openRecorder(systemCapture(name, voters.length, hasWholeLists), options));
     parts.add('recorder', recorder?.close);

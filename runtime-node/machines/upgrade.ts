@@ -8,7 +8,7 @@
  * format, whichever nodes crash.
  */
 
-import type { ClusterVersion } from '../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION, type ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { TransportPort } from '../host/host.js';
 import type { ScrubbedStorage } from '../storage/open.js';
 import type { Log } from '../support/log.js';
@@ -16,12 +16,6 @@ import { reasonOf } from '../support/reason.js';
 import { clusterVersionIn, type Hello } from '../transport/hello.js';
 import type { TransportOptions } from '../transport/options.js';
 import { logFinalized, warnIfPending } from '../upgrades/reporting.js';
-
-/**
- * Before this version, a release converted the folder of a user's machine when it opened it. So such nodes may have different
- * earlier versions. They talk to each other, and none follows another.
- */
-const FIRST_FINALIZED = 7;
 
 export interface MachineUpgrade {
   readonly transportOptions: Pick<TransportOptions<unknown>, 'clusterVersion' | 'isUpgraded'>;
@@ -82,13 +76,13 @@ export function createMachineUpgrade(
 
   function onHello(hello: Hello): void {
     const theirs = clusterVersionIn(hello);
-    if (hello.isUpgraded === true && theirs !== undefined && theirs >= FIRST_FINALIZED) void finalize(theirs);
+    if (hello.isUpgraded === true && theirs === CLUSTER_VERSION) void finalize(theirs);
   }
 
   return {
     transportOptions: {
       clusterVersion: version,
-      isUpgraded: storage.wasFinalized || version < FIRST_FINALIZED,
+      isUpgraded: storage.wasFinalized,
     },
     version: () => version,
     around(opened) {

@@ -127,7 +127,7 @@ export function createFileCleaning(
   return {
     clean,
     async cleanIfDue() {
-      if (!records.isEnabled()) return;
+      if (!records.isEnabled) return;
       if (records.hasUnfiled()) await migrate();
       const all = emptiestFirst().filter(({ file }) => !damage.files.has(`${RECORDS_FOLDER}/${file}`));
       let deadBytes = all.reduce((sum, one) => sum + one.deadBytes, 0);

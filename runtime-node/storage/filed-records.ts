@@ -33,13 +33,11 @@ export type Changes = ReadonlyMap<string, Uint8Array | undefined>;
 
 export interface FiledOptions {
   readonly database: Database;
-  /** Writes to the database. */
-  readonly store: BatchStore;
   readonly folder: string;
   /** The kind of file for a key of LevelDB; undefined for a record that stays in LevelDB. */
   readonly kindOf: (key: string) => string | undefined;
-  /** Whether the folder's format has record files. Once true, it stays true. */
-  readonly isEnabled: () => boolean;
+  /** False if no key has a kind of file. */
+  readonly isEnabled: boolean;
   /** Whether the node can run with a damaged file; see `checkFiles`. */
   readonly tolerates: (name: string, isShort: boolean) => boolean;
 }
@@ -68,7 +66,7 @@ export interface FiledRecords extends BatchStore, Pick<FiledOptions, 'database' 
 
 /** @throws FolderDamaged or RowDamaged */
 export async function openFiledRecords(options: FiledOptions): Promise<FiledRecords> {
-  const { database, store, folder, kindOf, isEnabled } = options;
+  const { database, folder, kindOf, isEnabled } = options;
   const files = await openRecordFiles(folder);
   const uses = await checkFiles(database, folder, files, options.tolerates).catch(async (error: unknown) => {
     await files.close();
@@ -110,7 +108,7 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
   }
 
   async function commit(changes: Changes, sync: boolean): Promise<void> {
-    const batch = store.batch();
+    const batch = database.batch();
     const filed: string[] = [];
     const byKind = new Map<string, Map<string, Uint8Array>>();
     for (const [key, sealed] of changes) {
@@ -183,7 +181,7 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
     get,
     placesOf: lookUp,
     batch() {
-      if (!isEnabled()) return store.batch();
+      if (!isEnabled) return database.batch();
       const changes = new Map<string, Uint8Array | undefined>();
       return {
         put: (key, sealed) => changes.set(key, sealed),
@@ -192,8 +190,8 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
       };
     },
     async clear(range) {
-      await store.clear(range);
-      if (!isEnabled()) return;
+      await database.clear(range);
+      if (!isEnabled) return;
       // Waits for the write in progress. If it moves a record from LevelDB into a file, the loop below must see that record's new
       // place.
       await last;
@@ -219,7 +217,7 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
     async giveUp(file, mayRemove) {
       await inTurn(() => files.retire(file));
       if (uses.get(file)?.liveBytes !== 0 || !mayRemove()) return;
-      await store.clear(rangeUnder(batchPrefix(file)));
+      await database.clear(rangeUnder(batchPrefix(file)));
       await database.del(FILE_PREFIX + file, { sync: true });
       uses.delete(file);
       await files.remove(file);

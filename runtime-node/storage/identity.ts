@@ -9,7 +9,6 @@ import {
   CLUSTER_VERSIONS,
   FIRST_CLUSTER_VERSION,
   KNOWN_VERSIONS,
-  type ClusterVersion,
 } from '../../core/versions/cluster-version.js';
 import type { FolderId } from '../../core/wal/segment.js';
 import { StartRefused } from '../support/start-refused.js';
@@ -17,14 +16,12 @@ import { damagedFolder } from './damage.js';
 
 /** Increases when older programs could not read the data that this one writes. */
 export const FORMAT_VERSION: number = CLUSTER_VERSIONS[CLUSTER_VERSION].dataFormat;
-/** From this format on, each record of the log has a second checksum, and a node can repair damaged state from its peers. */
+/** The first format whose release can repair damaged state from its peers. */
 export const FORMAT_WITH_REPAIR = 11;
 /** The first format that has the log in its own files. */
-export const FORMAT_WITH_LOG = 3;
-/** The first format that has records in files beside LevelDB (`filed-records.ts`). */
-export const FORMAT_WITH_RECORD_FILES = 9;
+const FORMAT_WITH_LOG = 3;
 /** The oldest format that this program reads. Format 1 held a snapshot in a single record. */
-export const OLDEST_FORMAT: number = CLUSTER_VERSIONS[FIRST_CLUSTER_VERSION].dataFormat;
+const OLDEST_FORMAT: number = CLUSTER_VERSIONS[FIRST_CLUSTER_VERSION].dataFormat;
 
 /** The cluster and the node to which a data folder belongs. */
 export interface DataIdentity {
@@ -59,17 +56,10 @@ export interface FolderIdentity extends DataIdentity {
  * The cluster version of a folder, unless the machine has stored a later one. A format between two releases counts as that of the
  * later release.
  */
-export function clusterVersionOfFolder({ format, raisedFrom = format }: FolderIdentity): ClusterVersion {
-  return versionOfFormat(raisedFrom);
-}
-
-/** The data format of the earliest release that can read the given format. */
-export function releasedFormat(format: number): number {
-  return CLUSTER_VERSIONS[versionOfFormat(format)].dataFormat;
-}
-
-function versionOfFormat(format: number): ClusterVersion {
-  return KNOWN_VERSIONS.find((version) => CLUSTER_VERSIONS[version].dataFormat >= format) ?? CLUSTER_VERSION;
+export function clusterVersionOfFolder({ format, raisedFrom = format }: FolderIdentity): number {
+  return (
+    KNOWN_VERSIONS.find((version) => CLUSTER_VERSIONS[version].dataFormat >= raisedFrom) ?? CLUSTER_VERSION
+  );
 }
 
 export function encodeIdentity(
@@ -87,8 +77,9 @@ export function encodeIdentity(
 /** The identity of a folder whose log is in the database. */
 export function encodeIdentityWithoutLog(identity: DataIdentity, format: number): Uint8Array {
   const { cluster, node, partitions, voters } = identity;
-  const place = format < FORMAT_WITH_LOG ? {} : { log: 'database' };
-  return new TextEncoder().encode(JSON.stringify({ format, cluster, node, partitions, voters, ...place }));
+  return new TextEncoder().encode(
+    JSON.stringify({ format, cluster, node, partitions, voters, log: 'database' }),
+  );
 }
 
 export function hasLogFiles({ folder }: FolderIdentity): boolean {

@@ -59,8 +59,6 @@ export interface LogWriterOptions {
   readonly recovered: RecoveredLog;
   /** Awaited before a segment is removed: the changes that its records made to the state store must be durable there. */
   readonly settle: () => Promise<void>;
-  /** Whether the data folder's current format stores a second checksum in each log record. */
-  readonly hasSums?: () => boolean;
   /** Set if the machine rewrites damaged records. Otherwise the log fails when it meets one. */
   readonly keepsUnreadable?: boolean;
   /** Overrides the segment size, for tests. */
@@ -76,15 +74,7 @@ const MARK_AFTER_MS = 5;
 const CONTINUE_BYTES = recordBytes([{ type: 'Continue', segment: 0 }]);
 
 export async function createLogWriter(options: LogWriterOptions): Promise<LogWriter> {
-  const {
-    folder,
-    id,
-    recovered,
-    settle,
-    hasSums,
-    keepsUnreadable = false,
-    segmentBytes = SEGMENT_BYTES,
-  } = options;
+  const { folder, id, recovered, settle, keepsUnreadable = false, segmentBytes = SEGMENT_BYTES } = options;
   /**
    * A segment that is created for a large record gets twice this many extra bytes for the small records after it. The next
    * segment is prepared when half of them are used.
@@ -160,7 +150,7 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
     const only = parts.length === 1 ? parts[0]?.subarray(RECORD_HEADER_BYTES) : undefined;
     const payload = only === undefined ? payloadOf(parts) : [only];
     const payloadChecksum = only === undefined ? await checksumOf(payload) : crc32(only);
-    const sum = hasSums?.() === true ? sumOfWords(payload) : 0;
+    const sum = sumOfWords(payload);
     sealRecord(parts, { seed, offset, sequence: sequence + 1, stateBatches }, payloadChecksum, sum);
     await writeAndSync(file.fd, parts, offset);
     const place = { segment: newest().number, offset };

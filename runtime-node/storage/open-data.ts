@@ -96,7 +96,7 @@ async function openAndLoad<Stored>(
     if (storage.upgradedFrom !== undefined) {
       options.log.info(
         { event: 'data-upgraded', from: storage.upgradedFrom },
-        `the data folder ${storage.folder} was converted from format ${storage.upgradedFrom}; older versions cannot read it any more`,
+        `the data folder ${storage.folder} was converted from format ${storage.upgradedFrom}; the release that wrote it cannot read it any more`,
       );
     }
     return { storage, stored };

@@ -9,63 +9,41 @@
 import { resolve } from 'node:path';
 
 import { assert } from '../../core/machine/assert.js';
-import {
-  COLD_PREFIX,
-  type Persist,
-  type StorageChange,
-  type StoredRecord,
-} from '../../core/machine/machine.js';
+import { COLD_PREFIX, type Persist, type StoredRecord } from '../../core/machine/machine.js';
 import {
   CLUSTER_VERSION,
-  CLUSTER_VERSION_RECORD,
   CLUSTER_VERSIONS,
-  FIRST_CLUSTER_VERSION,
+  PREVIOUS_VERSION,
   type ClusterVersion,
 } from '../../core/versions/cluster-version.js';
 import type { RecoveredLog } from '../../core/wal/recovery.js';
 import type { FolderId } from '../../core/wal/segment.js';
-import { decodeSafely, type Codec, type Decoded } from '../host/codec.js';
+import type { Codec } from '../host/codec.js';
 import type { StoragePort, WriteListener } from '../host/host.js';
 import { StartRefused } from '../support/start-refused.js';
+import { claimFolder, readProgress } from './claim.js';
 import { openDamageList, type DamageList } from './damage-list.js';
 import { damagedFolder } from './damage.js';
-import { rowsIn, type Database, type DatabaseEngine } from './database.js';
-import { examineFolder, folderInUse, missingBatches, type Found } from './examine.js';
+import type { Database, DatabaseEngine } from './database.js';
+import { examineFolder, folderInUse } from './examine.js';
 import { RowDamaged } from './file-index.js';
 import { openFiledRecords, type FiledRecords } from './filed-records.js';
-import {
-  checkIdentity,
-  encodeIdentity,
-  FORMAT_WITH_RECORD_FILES,
-  FORMAT_WITH_REPAIR,
-  hasLogFiles,
-  releasedFormat,
-  type DataIdentity,
-} from './identity.js';
-import type { Layout } from './layout.js';
+import { formatFileOf } from './format-file.js';
+import { clusterVersionOfFolder, type DataIdentity } from './identity.js';
 import { levelFilesOf, type LevelFiles } from './leveldb-files.js';
 import { LEVELDB } from './leveldb.js';
+import { loadState, recordIn, takeLogged } from './load-records.js';
 import { cacheLogIdentity } from './log-folder.js';
-import { createLogWriter } from './log-writer.js';
-import { firstLayout, versionToOpen, type PreviousFormatOptions } from './previous-format.js';
+import { createLogWriter, type LogWriter } from './log-writer.js';
+import { convertFolder } from './migrations/older-version.js';
 import { RECORDS_FOLDER } from './record-files.js';
-import {
-  BATCHES_KEY,
-  DATA_PREFIX,
-  IDENTITY_KEY,
-  machineKey,
-  REMOVED_KEY,
-  storageKey,
-  unsealNumber,
-  unsealRecord,
-  WARM_RANGES,
-} from './record.js';
+import { DATA_PREFIX, machineKey, storageKey } from './record.js';
 import { createScrubber, type Scrubber } from './scrubber.js';
 import { startShrinking, type Shrinking } from './shrinking.js';
 import { queueState } from './state-queue.js';
 import { createStateStore, type BatchStore, type StateProgress } from './state-store.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
-import { giveLog, raiseFormat } from './upgrade.js';
+import { followVersion, versionToOpen, type VersionOptions } from './versions.js';
 import { createWriteQueue, type WriteQueue } from './write-queue.js';
 
 /** The open data folder of a node. */
@@ -100,7 +78,7 @@ export interface PinnedStorage<Stored> {
 }
 
 /** The options of `openStorage`. */
-export interface StorageOptions<Stored> extends PreviousFormatOptions {
+export interface StorageOptions<Stored> extends VersionOptions<Stored> {
   readonly folder: string;
   readonly identity: DataIdentity;
   readonly codec: Codec<Stored>;
@@ -131,9 +109,9 @@ export type Repairs = 'nothing' | 'from memory' | 'from peers';
 export interface ScrubbedStorage<Stored> extends Storage<Stored> {
   /** The scrubber, which checks the folder's files in the background. Undefined before `start`. */
   scrubber(): Scrubber | undefined;
-  /** The random id that the folder got when it was new. Undefined in format 2. */
-  readonly folderId: FolderId | undefined;
-  /** Whether `finalize` had given the folder its cluster version before this start. */
+  /** The random id that the folder got when it was new. */
+  readonly folderId: FolderId;
+  /** Whether the folder got its cluster version from a finalization or a conversion. */
   readonly wasFinalized: boolean;
   /** Makes a later cluster version durable, for a machine that does not store it. Earlier releases then refuse the folder. */
   finalize(version: ClusterVersion): Promise<void>;
@@ -175,39 +153,35 @@ async function openFolder<Stored>(
 ): Promise<ScrubbedStorage<Stored>> {
   const { codec, fileKindOf, database: engine = LEVELDB } = options;
   const found = await examineFolder(folder, options.identity, engine);
-  const clusterVersion = await versionToOpen(folder, found, options);
+  const clusterVersion = await versionToOpen(found, options);
   const { dataFormat } = CLUSTER_VERSIONS[clusterVersion];
-  // A running node may have raised the folder's format, perhaps under an earlier release. The format is raised only as far as
-  // that release's own, so that it can still read the folder.
-  const format =
-    found.type === 'Current' ? Math.max(dataFormat, releasedFormat(found.identity.format)) : dataFormat;
   const isOldFormat = clusterVersion < CLUSTER_VERSION;
+  const isState = (key: string): boolean => key.startsWith(COLD_PREFIX) || (options.isState?.(key) ?? true);
   const database = await openDatabase(engine, folder, options.savesMemory === true);
   let opened: FiledRecords | undefined;
+  let openedLog: LogWriter | undefined;
   try {
     const level = engine === LEVELDB ? await levelFilesOf(folder, database) : undefined;
-    const layout =
-      clusterVersion === FIRST_CLUSTER_VERSION
-        ? await firstLayout(database, found, options.identity)
-        : await currentLayout(database, folder, found, format, options);
-    const { identity, isState, progress } = layout;
-    const isConverted = found.type !== 'New' && found.identity.format < format;
-    const hasPeers = repairs === 'from peers' && format >= FORMAT_WITH_REPAIR;
+    const claimed = await claimFolder(database, folder, found, dataFormat, { ...options, isState });
+    const { identity, log: recovered } = claimed;
+    const progress = await readProgress(database, folder, recovered);
+    const identityFile = await cacheLogIdentity(folder);
+    const formatFile = formatFileOf(database, identityFile, identity);
+    const hasPeers = repairs === 'from peers';
     const damage = await openDamageList(database);
     if (hasPeers && level !== undefined) await refuseDamagedTables(folder, level, damage);
     const filed = await openFiledRecords({
       database,
-      store: layout.store,
       folder,
       kindOf: (key) => (key.startsWith(DATA_PREFIX) ? fileKindOf?.(machineKey(key)) : undefined),
-      isEnabled: () => fileKindOf !== undefined && layout.hasRecordFiles(),
+      isEnabled: fileKindOf !== undefined,
       tolerates(name, isShort) {
         damage.files.add(name);
         return isShort ? hasPeers : repairs !== 'nothing';
       },
     });
     opened = filed;
-    await removeAgain(filed, layout.removedAgain);
+    await removeAgain(filed, recovered, progress);
 
     let queue: WriteQueue<Stored> | undefined;
     let shrinking: Shrinking | undefined;
@@ -220,7 +194,26 @@ async function openFolder<Stored>(
         queue?.fail(error);
       }),
     );
-    const log = await layout.openLog(() => state.settle(), repairs !== 'nothing');
+    const log = await createLogWriter({
+      folder,
+      id: identity.folder,
+      recovered,
+      settle: () => state.settle(),
+      keepsUnreadable: repairs !== 'nothing',
+    });
+    openedLog = log;
+    const loadAll = async (): Promise<readonly StoredRecord<Stored>[]> => [
+      ...(await loadState(filed, folder, codec, hasPeers ? damage : undefined)),
+      ...takeLogged(recovered, folder, codec),
+    ];
+    const append = ({ key, value }: StoredRecord<Stored>): Promise<void> =>
+      log.append([{ type: 'Put', key, value: codec.encode(value) }], progress.batches);
+    let converted =
+      clusterVersionOfFolder(identity) < PREVIOUS_VERSION
+        ? await convertFolder(formatFile, await loadAll(), append, options)
+        : undefined;
+    if (formatFile.identity().format < dataFormat) await formatFile.raise(dataFormat);
+    const { format, isFinalized = false } = formatFile.identity();
     const readOnce = async (
       key: string,
       snapshot?: ReturnType<Database['snapshot']>,
@@ -243,16 +236,14 @@ async function openFolder<Stored>(
     return {
       folder,
       identity,
-      upgradedFrom: isConverted ? found.identity.format : undefined,
+      upgradedFrom:
+        found.type !== 'New' && found.identity.format < format ? found.identity.format : undefined,
       isOldFormat,
       clusterVersion,
       async load() {
-        const records = await loadRecords(filed, folder, codec, hasPeers ? damage : undefined);
-        layout.takeLogged((key, value) => {
-          // Copy the value: the decoded record may refer to its bytes, and would keep a whole file of the log in memory.
-          records.push(recordOf(folder, key, decodeSafely(codec, new Uint8Array(value))));
-        });
-        return records.sort((a, b) => (a.key < b.key ? -1 : 1));
+        const records = converted ?? (await loadAll());
+        converted = undefined;
+        return records.toSorted((a, b) => (a.key < b.key ? -1 : 1));
       },
       start(listener: WriteListener) {
         assert(queue === undefined, () => 'the storage was started twice');
@@ -267,7 +258,8 @@ async function openFolder<Stored>(
               },
             },
             isState,
-            ...(isOldFormat && { prepare: (changes) => followVersion(layout, changes) }),
+            ...(isOldFormat &&
+              options.storesVersion === true && { prepare: (changes) => followVersion(formatFile, changes) }),
           },
           codec,
           listener,
@@ -280,10 +272,7 @@ async function openFolder<Stored>(
           settle: () => state.settle(),
           isPinned: () => pins > 0,
         });
-        scrubber = createScrubber(
-          { folder, records: filed, log, damage, identityFile: layout.identityFile, level },
-          shrinking,
-        );
+        scrubber = createScrubber({ folder, records: filed, log, damage, identityFile, level }, shrinking);
         if (failedEarly !== undefined) queue.fail(failedEarly);
       },
       write(persist: Persist<Stored>) {
@@ -301,15 +290,9 @@ async function openFolder<Stored>(
         };
       },
       scrubber: () => scrubber,
-      folderId: layout.id,
-      wasFinalized: found.type === 'Current' && found.identity.isFinalized === true,
-      async finalize(version) {
-        assert(
-          layout.finalize !== undefined,
-          () => 'only the store has folders of the first cluster version',
-        );
-        await layout.finalize(CLUSTER_VERSIONS[version].dataFormat);
-      },
+      folderId: identity.folder,
+      wasFinalized: isFinalized,
+      finalize: (version) => formatFile.raise(CLUSTER_VERSIONS[version].dataFormat, { isFinalized: true }),
       async compact() {
         await shrinking?.compact();
         const kept = [...filed.uses].find(
@@ -330,6 +313,7 @@ async function openFolder<Stored>(
       },
     };
   } catch (error) {
+    await openedLog?.close();
     await opened?.files.close();
     await database.close();
     throw error;
@@ -344,17 +328,6 @@ async function refuseDamagedTables(folder: string, level: LevelFiles, { files }:
   }
 }
 
-/** If the changes store a new cluster version, raises the folder's format to that version's. */
-function followVersion<Stored>(
-  layout: Layout,
-  changes: readonly StorageChange<Stored>[],
-): Promise<void> | undefined {
-  const put = changes.findLast((change) => change.type === 'Put' && change.key === CLUSTER_VERSION_RECORD);
-  if (put?.type !== 'Put') return undefined;
-  const { version } = put.value as { readonly version: ClusterVersion };
-  return layout.raiseFormat(CLUSTER_VERSIONS[version].dataFormat);
-}
-
 async function openDatabase(engine: DatabaseEngine, folder: string, savesMemory: boolean): Promise<Database> {
   try {
     return await engine.open(folder, savesMemory);
@@ -366,164 +339,11 @@ async function openDatabase(engine: DatabaseEngine, folder: string, savesMemory:
   }
 }
 
-async function currentLayout<Stored>(
-  database: Database,
-  folder: string,
-  found: Found,
-  format: number,
-  options: StorageOptions<Stored>,
-): Promise<Layout> {
-  const isState = (key: string): boolean => key.startsWith(COLD_PREFIX) || (options.isState?.(key) ?? true);
-  const {
-    identity,
-    id,
-    log: recovered,
-  } = await claimFolder(database, folder, options.identity, found, format, isState);
-  const progress = await readProgress(database, folder, recovered);
-  const identityFile = await cacheLogIdentity(folder);
-  let formatNow = format;
-  return {
-    id,
-    identity,
-    identityFile,
-    isState,
-    store: database,
-    progress,
-    removedAgain: recovered.stateDrops.flatMap(({ sequence, key }) =>
-      sequence > progress.removedUpTo ? [storageKey(key)] : [],
-    ),
-    hasRecordFiles: () => formatNow >= FORMAT_WITH_RECORD_FILES,
-    async raiseFormat(raised) {
-      if (raised <= formatNow) return;
-      await raiseFormat(database, identityFile, {
-        ...identity,
-        folder: id,
-        format: raised,
-        raisedFrom: format,
-      });
-      formatNow = raised;
-    },
-    async finalize(raised) {
-      const { cluster, node, partitions, voters } = identity;
-      const finalized = { cluster, node, partitions, voters, folder: id, format: raised };
-      await raiseFormat(database, identityFile, { ...finalized, isFinalized: true });
-      formatNow = raised;
-    },
-    takeLogged(visit) {
-      recovered.live.forEach((key, { value }) => {
-        assert(value !== undefined, () => 'the storage was loaded twice');
-        visit(key, value);
-      });
-      recovered.live.forgetValues();
-    },
-    openLog: (settle, keepsUnreadable) =>
-      createLogWriter({
-        folder,
-        id,
-        recovered,
-        settle,
-        keepsUnreadable,
-        hasSums: () => formatNow >= FORMAT_WITH_REPAIR,
-      }),
-  };
-}
-
-interface Claimed {
-  readonly identity: DataIdentity;
-  readonly id: FolderId;
-  readonly log: RecoveredLog;
-}
-
-/** Writes this node's identity into a new folder, and upgrades an old one. */
-async function claimFolder(
-  database: Database,
-  folder: string,
-  expected: DataIdentity,
-  found: Found,
-  format: number,
-  isState: (key: string) => boolean,
-): Promise<Claimed> {
-  if (found.type !== 'Current') {
-    const identity = found.type === 'New' ? expected : found.identity;
-    return { identity, ...(await giveLog(database, folder, identity, format, isState)) };
-  }
-  const { identity, log } = found;
-  const id = identity.folder;
-  const bytes = await database.get(IDENTITY_KEY);
-  if (bytes === undefined) {
-    if (log.sequence > 0) throw damagedFolder(folder, 'its database is empty, but its log is not');
-    // The first start was interrupted after it created the log, and before it wrote the identity.
-    await database
-      .batch()
-      .put(IDENTITY_KEY, encodeIdentity(identity, id, format))
-      .write({ sync: true });
-    return { identity, id, log };
-  }
-  const ofDatabase = checkIdentity(folder, bytes, expected);
-  if (!hasLogFiles(ofDatabase)) {
-    // An upgrade from format 2 was interrupted before its last step, so it is repeated.
-    return { identity: ofDatabase, ...(await giveLog(database, folder, ofDatabase, format, isState)) };
-  }
-  if (ofDatabase.folder !== id)
-    throw damagedFolder(folder, 'its database and its log are of different folders');
-  if (identity.format < format)
-    await raiseFormat(database, await cacheLogIdentity(folder), { ...identity, format });
-  return { identity, id, log };
-}
-
-async function readProgress(database: Database, folder: string, log: RecoveredLog): Promise<StateProgress> {
-  const numberOf = async (key: string): Promise<number> => {
-    const sealed = await database.get(key);
-    const number = sealed === undefined ? 0 : unsealNumber(key, sealed);
-    if (number === undefined)
-      throw damagedFolder(folder, `the record "${key}" of its database cannot be read`);
-    return number;
-  };
-  const batches = await numberOf(BATCHES_KEY);
-  if (batches < log.stateBatches) throw missingBatches(folder, batches, log.stateBatches);
-  return { batches, removedUpTo: await numberOf(REMOVED_KEY) };
-}
-
-async function removeAgain(store: BatchStore, keys: readonly string[]): Promise<void> {
-  if (keys.length === 0) return;
+/** Repeats the removals from the state store that the log has recorded, but which a crash may have undone. */
+async function removeAgain(store: BatchStore, log: RecoveredLog, progress: StateProgress): Promise<void> {
+  const drops = log.stateDrops.filter(({ sequence }) => sequence > progress.removedUpTo);
+  if (drops.length === 0) return;
   const batch = store.batch();
-  for (const key of keys) batch.del(key);
+  for (const { key } of drops) batch.del(storageKey(key));
   await batch.write({ sync: true });
-}
-
-/** @param damage collects the keys of damaged records, which are then left out. Without it, a damaged record refuses the start. */
-async function loadRecords<Stored>(
-  filed: FiledRecords,
-  folder: string,
-  codec: Codec<Stored>,
-  damage: DamageList | undefined,
-): Promise<StoredRecord<Stored>[]> {
-  const records: StoredRecord<Stored>[] = [];
-  const take = (key: string, sealed: Uint8Array): void => {
-    const record = recordIn(codec, key, sealed);
-    if (!record.ok && damage !== undefined) damage.noteRecord(key);
-    else records.push(recordOf(folder, machineKey(key), record));
-  };
-  try {
-    for (const range of WARM_RANGES) {
-      for await (const rows of rowsIn(filed.database, range))
-        for (const [key, sealed] of rows) take(key, sealed);
-      for await (const [key, sealed] of filed.recordsIn(range)) take(key, sealed);
-    }
-  } catch (error) {
-    throw error instanceof RowDamaged ? damagedFolder(folder, error.message) : error;
-  }
-  return records;
-}
-
-function recordIn<Stored>(codec: Codec<Stored>, stored: string, sealed: Uint8Array): Decoded<Stored> {
-  const bytes = unsealRecord(stored, sealed);
-  return bytes === undefined
-    ? { ok: false, reason: 'its checksum does not match' }
-    : decodeSafely(codec, bytes);
-}
-
-function recordOf<Stored>(folder: string, key: string, decoded: Decoded<Stored>): StoredRecord<Stored> {
-  if (decoded.ok) return { key, value: decoded.value };
-  throw damagedFolder(folder, `the record "${key}" cannot be read (${decoded.reason})`);
 }

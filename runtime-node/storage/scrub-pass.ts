@@ -27,7 +27,7 @@ export interface Scrubbed {
   readonly log: Pick<LogWriter, 'segments' | 'unreadable'>;
   readonly damage: DamageList;
   /** Undefined for a folder without log files. */
-  readonly identityFile: CachedFile | undefined;
+  readonly identityFile: CachedFile;
   /** Undefined for a database other than LevelDB. */
   readonly level: LevelFiles | undefined;
 }

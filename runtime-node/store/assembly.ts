@@ -46,7 +46,7 @@ export function checkedOptions<Options extends ThreadedNodeOptions>(
 
 /** @throws StartRefused when the folder cannot be used. */
 export async function openNodeData(
-  options: Omit<OpenDataOptions<Stored>, 'codec' | 'isState' | 'fileKindOf'>,
+  options: Omit<OpenDataOptions<Stored>, 'codec' | 'isState' | 'fileKindOf' | 'storesVersion'>,
   parts: OpenParts,
 ): Promise<ScrubbedData<Stored>> {
   const { storage, stored } = await openScrubbedData<Stored>(
@@ -55,6 +55,7 @@ export async function openNodeData(
       codec: STORED_CODEC,
       isState: isStateKey,
       fileKindOf,
+      storesVersion: true,
     },
     options.hasOthers ? 'from peers' : 'from memory',
   ).catch((error: unknown) => {

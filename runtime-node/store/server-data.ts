@@ -3,6 +3,10 @@
  * folder has stored.
  */
 
+import { withDamagedChunks } from '../../core/actors/background-writer/journal.js';
+import type { StoredRecord } from '../../core/machine/machine.js';
+import { storedRoster } from '../../core/node/restore.js';
+import { nodeOfMember } from '../../core/placement/member-id.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeOptions, ThreadedNodeOptions } from '../../core/settings/options.js';
 import type { Supervisor } from '../host/supervisor.js';
@@ -15,7 +19,7 @@ import type { OpenParts } from '../support/open-parts.js';
 import { openNodeData } from './assembly.js';
 import { nodeCapture } from './capture.js';
 import { nodeOptionsOf, type ServerOptions } from './server-options.js';
-import { versionToJoin } from '../upgrades/joining.js';
+import { refuseOldPeers, versionToJoin, type KnownMember } from '../upgrades/peer-versions.js';
 import { nodeUpgrade, type NodeUpgrade } from './upgrades/node-upgrade.js';
 
 export interface ServerData {
@@ -35,6 +39,7 @@ export async function openServerData(
   parts: OpenParts,
 ): Promise<ServerData & Pick<ScrubbedData<Stored>, 'stored'>> {
   const { cluster, partitions, log } = options;
+  const asker = { ...options, nodeAuth: security.nodeAuth };
   const { storage, stored } = await openNodeData(
     {
       folder: options.dataFolder,
@@ -43,7 +48,8 @@ export async function openServerData(
       hasOthers: hasOthers(options, asked),
       database: options.platform?.database,
       keepsOldFormat: true,
-      beginsInOldFormat: () => versionToJoin({ ...options, nodeAuth: security.nodeAuth }),
+      versionOfNewFolder: () => versionToJoin(asker),
+      beforeConversion: (records) => refuseOldPeers(asker, membersIn(records)),
       log,
     },
     parts,
@@ -58,6 +64,11 @@ export async function openServerData(
   const recorder = capture && (await openRecorder(capture, options));
   parts.add('recorder', recorder?.close);
   return { storage, stored, upgrade, nodeOptions, machineOptions: capture?.options ?? nodeOptions, recorder };
+}
+
+function membersIn(stored: readonly StoredRecord<Stored>[]): readonly KnownMember[] {
+  const members = storedRoster(withDamagedChunks(stored))?.members ?? [];
+  return members.map(({ node, address }) => ({ node: nodeOfMember(node), address }));
 }
 
 /** Whether this node can get lost data back from other nodes: it has peers, and they check its identity before it takes part again. */

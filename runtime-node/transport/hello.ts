@@ -6,8 +6,8 @@
 import {
   CLUSTER_VERSION,
   CLUSTER_VERSIONS,
-  FIRST_CLUSTER_VERSION,
   KNOWN_VERSIONS,
+  PREVIOUS_VERSION,
   releaseOf,
   type ClusterVersion,
 } from '../../core/versions/cluster-version.js';
@@ -15,8 +15,6 @@ import type { Decoded } from '../host/codec.js';
 
 /** Increases when a node of the previous version could not read the new messages. */
 export const PROTOCOL_VERSION: number = CLUSTER_VERSIONS[CLUSTER_VERSION].protocol;
-/** The protocol version of the first cluster version (`previous-protocol.ts`). */
-const PLAIN_PROTOCOL: number = CLUSTER_VERSIONS[FIRST_CLUSTER_VERSION].protocol;
 
 /** Enough for any hello, and small enough that an unknown client's first bytes cost nothing. */
 export const MAX_HELLO_BYTES = 4 << 10;
@@ -26,16 +24,16 @@ const MAGIC = 'wavetank-peer';
 export interface Hello {
   /** The oldest protocol version that the node speaks: that of its cluster version. */
   readonly version: number;
-  /** The second protocol version, if the node speaks several. The first release ignores this field. */
+  /** The second protocol version, if the node speaks several. */
   readonly newest?: number;
-  /** The protocol versions after the second. Both releases 0.1.0 ignore this field. */
+  /** The protocol versions after the second. */
   readonly later?: readonly number[];
   /** The node has finalized an upgrade, so its messages make a node at an earlier cluster version finalize too. */
   readonly isUpgraded?: true;
   readonly cluster: string;
   readonly node: number;
   readonly partitions: number;
-  /** The node's HOST:PORT, for peers that do not know it from elsewhere. */
+  /** The node's HOST:PORT, for peers that do not know it from elsewhere. Empty if the sender only asks for a hello. */
   readonly address: string;
   /** The base URL at which clients reach the node; empty if it advertises none. */
   readonly client: string;
@@ -117,14 +115,18 @@ function sharedVersion(mine: Hello, theirs: Hello): number | undefined {
   return protocolsOf(mine).findLast((version) => protocolsOf(theirs).includes(version));
 }
 
-/** Whether the two speak the protocol of the first cluster version with each other. */
-export function isPreviousProtocol(mine: Hello, theirs: Hello): boolean {
-  return sharedVersion(mine, theirs) === PLAIN_PROTOCOL;
+/** Whether the sender's folder must be converted before it can take part. */
+export function isOld(hello: Hello): boolean {
+  return hello.version < CLUSTER_VERSIONS[PREVIOUS_VERSION].protocol;
 }
 
 /** The reason why the versions of two nodes are incompatible; undefined if they are compatible. */
 export function versionConflict(mine: Hello, theirs: Hello): string | undefined {
   const [own, other] = [clusterVersionIn(mine), clusterVersionIn(theirs)];
+  if (isOld(theirs) && other !== undefined) {
+    if (theirs.address === '') return undefined;
+    return `it has cluster version ${other}: stop that node, and start it with ${releaseOf(CLUSTER_VERSION)}, which converts its folder`;
+  }
   if (sharedVersion(mine, theirs) === undefined) {
     const newest = protocolsOf(theirs).at(-1) as number;
     const program = clusterVersionIn({ version: newest });
@@ -137,10 +139,9 @@ export function versionConflict(mine: Hello, theirs: Hello): string | undefined 
   }
   if (own === undefined || other === undefined || own === other) return undefined;
   // Refuse a node that began empty at a later cluster version than the others: it would use features that they have not
-  // enabled. A cluster at the first version needs no check, because it admits no such node.
+  // enabled.
   const isEarlier = own < other;
-  if (Math.min(own, other) === FIRST_CLUSTER_VERSION || (isEarlier ? theirs : mine).isUpgraded === true)
-    return undefined;
+  if ((isEarlier ? theirs : mine).isUpgraded === true) return undefined;
   const [earlier, later] = isEarlier ? [mine, theirs] : [theirs, mine];
   return (
     `node ${later.node} began with an empty folder at cluster version ${Math.max(own, other)}, and node ${earlier.node} has cluster version ${Math.min(own, other)}: ` +

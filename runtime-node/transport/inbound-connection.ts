@@ -17,7 +17,6 @@ import {
   PART_FIELDS_BYTES,
   PREFIX_BYTES,
   readPacket,
-  wireTime,
   type Notice,
   type Packet,
 } from './packet.js';
@@ -49,12 +48,8 @@ export interface InboundConnection {
   /** The peer's hello; undefined until it has arrived. */
   theirs(): Hello | undefined;
   isWelcome(): boolean;
-  /**
-   * Answers the hello, and accepts the peer's messages from now on.
-   *
-   * @param isPlain use the protocol of the first cluster version: each frame holds only messages, and nothing is sent back.
-   */
-  welcome(mine: Hello, isPlain?: boolean): void;
+  /** Answers the hello, and accepts the peer's messages from now on. */
+  welcome(mine: Hello): void;
   /** Closes the connection. If `mine` is given, it is sent first, so that the other side learns whom it has reached. */
   refuse(why: string, mine?: Hello): void;
   notify(notice: Notice): void;
@@ -81,7 +76,6 @@ export function receiveInbound(socket: Socket, options: InboundOptions): Inbound
   let heardAt = 0;
   let isWelcome = false;
   let isChosen = false;
-  let hasPlainFrames = false;
   let beats = 0;
   let heardBeat = 0;
   let parts = 0;
@@ -95,7 +89,7 @@ export function receiveInbound(socket: Socket, options: InboundOptions): Inbound
   }
 
   function writeFrame(frame: Uint8Array): void {
-    if (!socket.writableEnded && !hasPlainFrames) socket.write(frame);
+    if (!socket.writableEnded) socket.write(frame);
   }
 
   function greet(hello: Hello): void {
@@ -114,7 +108,7 @@ export function receiveInbound(socket: Socket, options: InboundOptions): Inbound
     while (!socket.writableEnded && !socket.destroyed) {
       // A peer sends nothing after its hello until it gets ours.
       if (theirs !== undefined && !isWelcome) return;
-      const limit = theirs === undefined ? MAX_HELLO_BYTES : hasPlainFrames ? maxFrameBytes : maxPacketBytes;
+      const limit = theirs === undefined ? MAX_HELLO_BYTES : maxPacketBytes;
       const frame = reader.next(limit);
       if (frame.type === 'Incomplete') return;
       if (frame.type === 'TooLarge') {
@@ -146,9 +140,7 @@ export function receiveInbound(socket: Socket, options: InboundOptions): Inbound
   }
 
   function take(peer: number, frame: Uint8Array): string | undefined {
-    const packet: Packet | string = hasPlainFrames
-      ? { type: 'Messages', sentAt: wireTime(performance.now()), body: frame }
-      : readPacket(frame);
+    const packet = readPacket(frame);
     const malformed = (why: string): string => `it sent a malformed frame of ${frame.length} bytes: ${why}`;
     if (typeof packet === 'string') return malformed(packet);
     if (!isChosen) {
@@ -194,14 +186,13 @@ export function receiveInbound(socket: Socket, options: InboundOptions): Inbound
     host,
     theirs: () => theirs,
     isWelcome: () => isWelcome,
-    welcome(mine, isPlain = false) {
+    welcome(mine) {
       if (socket.destroyed || theirs === undefined) return;
       clearTimeout(timeout);
       isWelcome = true;
       heardAt = pulse.awakeMs();
       greet(mine);
-      hasPlainFrames = isPlain;
-      if (!isPlain) unfollow = pulse.follow(beat);
+      unfollow = pulse.follow(beat);
       queueMicrotask(readFrames);
     },
     refuse(why, mine) {

@@ -11,7 +11,7 @@ import type { Server, Socket } from 'node:net';
 import type { Log } from '../support/log.js';
 import { saySeldom } from '../support/rate-limited-log.js';
 import { receiveInbound, type InboundConnection, type InboundOptions } from './inbound-connection.js';
-import { disagreement, isPreviousProtocol, versionConflict, type Hello } from './hello.js';
+import { disagreement, versionConflict, type Hello } from './hello.js';
 import type { Handshake } from './node-auth.js';
 import { noticeFrame, type Notice } from './packet.js';
 import { createListener } from './sockets.js';
@@ -81,8 +81,7 @@ export function createIncoming(options: IncomingOptions): {
   function welcome(inbound: InboundConnection, theirs: Hello): void {
     if (!inbounds.has(inbound)) return;
     if (!current.has(theirs.node)) current.set(theirs.node, inbound);
-    const mine = options.hello();
-    inbound.welcome(mine, isPreviousProtocol(mine, theirs));
+    inbound.welcome(options.hello());
     options.greeted(theirs);
   }
 

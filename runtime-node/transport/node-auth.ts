@@ -12,8 +12,7 @@ import { contextOptionsOf, renewOn, type PortTls } from '../tls/port-tls.js';
 export type NodeAuth =
   /** Made by the node itself from `security.nodeCa`. */
   | { readonly mode: 'Authority'; readonly tls: PortTls }
-  /** `formerSecret` is for peers of a release before 0.3.0, which take a file with its comments as the secret. */
-  | { readonly mode: 'SharedSecret'; readonly secret: string; readonly formerSecret?: string }
+  | { readonly mode: 'SharedSecret'; readonly secret: string }
   /** `thumbprints` are the SHA-256 hashes of the certificates of all nodes, in hexadecimal. */
   | { readonly mode: 'MutualTls'; readonly identity: TlsIdentity; readonly thumbprints: readonly string[] };
 
@@ -43,30 +42,27 @@ const PRE_SHARED = {
 export function handshakeOf(auth: NodeAuth): Handshake {
   if (auth.mode === 'Authority') return byAuthority(auth.tls);
   return auth.mode === 'SharedSecret'
-    ? bySecret(auth.secret, auth.formerSecret)
+    ? bySecret(auth.secret)
     : byCertificates(auth.identity, auth.thumbprints);
 }
 
-/** The PSK identity that both sides send from release 0.3.0 on. Earlier releases ignore it. */
+/** The PSK identity that both sides send. */
 const IDENTITY = 'wavetank 2';
 
-function bySecret(secret: string, former: string = secret): Handshake {
+function bySecret(secret: string): Handshake {
   if (secret.length < MIN_SECRET_LENGTH) {
     throw new StartRefused(
       `the secret of the nodes needs ${MIN_SECRET_LENGTH} characters, but has ${secret.length}: make one with \`openssl rand -hex 32\``,
     );
   }
-  const pskFor = (said: string | null): Buffer =>
-    createHash('sha256')
-      .update(said === IDENTITY ? secret : former)
-      .digest();
+  const psk = createHash('sha256').update(secret).digest();
   return {
     client: {
       ...PRE_SHARED,
-      pskCallback: (hint) => ({ psk: pskFor(hint), identity: IDENTITY }),
+      pskCallback: () => ({ psk, identity: IDENTITY }),
       checkServerIdentity: () => undefined,
     },
-    server: { ...PRE_SHARED, pskIdentityHint: IDENTITY, pskCallback: (_, identity) => pskFor(identity) },
+    server: { ...PRE_SHARED, pskIdentityHint: IDENTITY, pskCallback: () => psk },
     distrust: () => undefined,
   };
 }

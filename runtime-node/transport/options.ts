@@ -38,10 +38,6 @@ export interface TransportOptions<Message> {
   readonly clusterVersion?: ClusterVersion;
   /** This node has finalized an upgrade in an earlier run. */
   readonly isUpgraded?: boolean;
-  /** The same as `clusterVersion: 1`. */
-  readonly speaksPreviousProtocol?: boolean;
-  /** Called when a peer at the first cluster version was reached, while this node has a later one. */
-  readonly onPendingPeer?: (peer: NodeId) => void;
   /** Larger frames are neither sent nor read. */
   readonly maxFrameBytes?: number;
   /** The maximum number of bytes queued for one slow peer; one frame may always be queued. */

@@ -14,10 +14,9 @@ import type { Log } from '../support/log.js';
 import { saySeldom } from '../support/rate-limited-log.js';
 import { attempt, type Greeted } from './attempt.js';
 import type { Load } from './bulk.js';
-import { disagreement, isPreviousProtocol, type Hello } from './hello.js';
+import { disagreement, type Hello } from './hello.js';
 import { createNameLookup } from './name-lookup.js';
 import type { Notice } from './packet.js';
-import { openPlainSending } from './previous-protocol.js';
 import type { Pulse } from './pulse.js';
 import { openSending, type Sending } from './sending.js';
 import type { Handshake } from './node-auth.js';
@@ -111,7 +110,7 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
       },
       greeted(connection) {
         attempts.delete(cancel);
-        opened(connection, isPreviousProtocol(mine, connection.theirs) ? openPlainSending : openSending);
+        opened(connection);
       },
       failed(why, isRefused) {
         attempts.delete(cancel);
@@ -149,11 +148,11 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
     logOpened();
   }
 
-  function opened(connection: Greeted, open: typeof openSending): void {
+  function opened(connection: Greeted): void {
     sending?.abandon();
     settle();
     openedAt = performance.now();
-    sending = open(connection, {
+    sending = openSending(connection, {
       ...options,
       closed(why) {
         sending = undefined;

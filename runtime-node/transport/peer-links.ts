@@ -44,14 +44,12 @@ export interface LinkContext extends Pick<
 > {
   /** A peer or a seed has answered the handshake. */
   readonly learn: (said: Hello) => void;
-  /** Called after `learn`, but not for seeds. */
-  readonly reached: (said: Hello) => void;
   readonly heardNews: (peer: NodeId, news: CallNews) => void;
 }
 
 export function createPeerLinks<Message>(
   options: TransportOptions<Message>,
-  { learn, reached, heardNews, ...shared }: LinkContext,
+  { learn, heardNews, ...shared }: LinkContext,
 ): PeerLinks {
   const { node, log } = options;
   const outgoing = new Map<NodeId, { readonly address: Address; readonly link: Outgoing }>();
@@ -94,7 +92,6 @@ export function createPeerLinks<Message>(
       met(said) {
         learn(said);
         greetings.set(nodeId(said.node), said);
-        reached(said);
       },
       rejected,
       noticed({ twin, ...news }) {

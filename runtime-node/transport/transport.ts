@@ -10,18 +10,14 @@
 import { randomUUID } from 'node:crypto';
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
-import {
-  CLUSTER_VERSION,
-  FIRST_CLUSTER_VERSION,
-  type ClusterVersion,
-} from '../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION, type ClusterVersion } from '../../core/versions/cluster-version.js';
 import { decodeSafely } from '../host/codec.js';
 import type { TransportPort } from '../host/host.js';
 import type { PeerListener, Peers, Supervisor } from '../host/supervisor.js';
 import { formatAddress, parseAddress, type Address } from '../support/address.js';
 import { listen } from '../support/listen.js';
 import { createFrameSender } from './frame-sender.js';
-import { clusterVersionIn, protocolsAt, type Hello } from './hello.js';
+import { protocolsAt, type Hello } from './hello.js';
 import { createIncoming } from './incoming.js';
 import { handshakeOf } from './node-auth.js';
 import type { TransportOptions } from './options.js';
@@ -76,9 +72,7 @@ export async function openTransport<Message>(
   const run = randomUUID();
   const pulse = startPulse(options.beatMs ?? BEAT_MS);
   const silenceMs = options.silenceMs ?? SILENCE_MS;
-  let clusterVersion =
-    options.clusterVersion ??
-    (options.speaksPreviousProtocol === true ? FIRST_CLUSTER_VERSION : CLUSTER_VERSION);
+  let clusterVersion = options.clusterVersion ?? CLUSTER_VERSION;
   let isUpgraded = options.isUpgraded === true;
   let isStarted = false;
   const helloListeners: ((hello: Hello) => void)[] = [];
@@ -122,11 +116,6 @@ export async function openTransport<Message>(
     if (problem !== undefined) log.error({}, `a message of this node to itself cannot be read: ${problem}`);
   }
 
-  function reached(said: Hello): void {
-    if (clusterVersion !== FIRST_CLUSTER_VERSION && clusterVersionIn(said) === FIRST_CLUSTER_VERSION)
-      options.onPendingPeer?.(nodeId(said.node));
-  }
-
   const links = createPeerLinks(options, {
     hello,
     handshake,
@@ -134,7 +123,6 @@ export async function openTransport<Message>(
     silenceMs,
     maxFrameBytes,
     learn,
-    reached,
     heardNews: (peer, news) => supervision?.heard(peer, news),
   });
   const sendFrames = createFrameSender(options, maxFrameBytes);

@@ -38,7 +38,7 @@ async function mockBucket() {
 }
 
 it('shows its status, hands over, says who may stop, and takes back an older folder', async () => {
-  const cluster = await prepare('--zone', 'a', '--set', 'maxScripts=5');
+  const cluster = await prepare();
   await cluster.restart(ALL, 'current');
   await cluster.ask(1, note(0));
   const transfer = (group: number, to: number) =>
@@ -51,7 +51,6 @@ it('shows its status, hands over, says who may stop, and takes back an older fol
   expect(await transfer(0, 1)).toEqual(said(1, 'give --group 1'));
   expect((await run(['status', ...at(cluster, ...ALL)])).text).toMatch(/^1 +node 2 .* 1 +agree/m);
   expect(await run(['backup', 'create', ...at(cluster, 1)])).toEqual(said(1, 'start it with --backup-store'));
-  expect(cluster.logs()).toMatch(/--zone has no effect.*the setting maxScripts has no effect/s);
   expect(await mayStop(3, 60_000)).toEqual(said(0, 'yes'));
   await cluster.kill(3);
   expect(await mayStop(1, 0)).toEqual(said(1, 'wait for node 3'));
@@ -190,3 +189,17 @@ it('the registry is restored from S3, and recovered from one folder, with its se
     await kill();
   }
 }, 900_000);
+
+it.each([
+  [['--zone', 'a'], '--zone has no effect on a replicated service'],
+  [['--memory', '512'], 'size the heap with NODE_OPTIONS'],
+  [['--set', 'maxScripts=5'], 'the setting maxScripts has no effect on a replicated service'],
+])('serve refuses %j, which the service would not use', async (flags, problem) => {
+  // The data folder cannot be made, so a node that takes the flags ends too.
+  const file = await registryFile();
+  const node = ['--id', '1', '--peers', '1=127.0.0.1:1', '--data', join(file, 'data')];
+
+  const ended = await run(['serve', '--system', file, ...node, ...flags]);
+
+  expect(ended).toEqual(said(2, problem));
+});

@@ -5,9 +5,12 @@ export const LONG_IN_GATE: readonly string[] = [
   'test/project/release-programs.long.test.ts',
   'test/runtime-node/cli/init.long.test.ts',
   'test/sim/store/sweep.long.test.ts',
+  'test/upgrades/conversion-crashes.long.test.ts',
   'test/upgrades/folders-and-backups.long.test.ts',
+  'test/upgrades/killed-cluster.long.test.ts',
   'test/upgrades/machines.long.test.ts',
   'test/upgrades/machines.old-data.long.test.ts',
+  'test/upgrades/old-peers.long.test.ts',
   'test/upgrades/rolling-upgrade.long.test.ts',
 ];
 

@@ -16,7 +16,7 @@ const FEWEST_SEEDS = 4;
 const MOST_SEEDS = 40;
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8] as const)(
-  'upgrades from the release of cluster version %i, downgrades and finalization under faults break nothing',
+  'an upgrade from the release of cluster version %i under faults breaks nothing',
   { timeout: 900_000 },
   async (newestVersion) => {
     const system = upgradeSystem(await loadRelease(newestVersion));

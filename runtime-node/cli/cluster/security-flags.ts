@@ -92,9 +92,7 @@ export function nodeAuthOf(
   }
   if (nodeSecretFile === undefined) return undefined;
   try {
-    const text = readTextFile(nodeSecretFile).trim();
-    const secret = wholeSecret(secretsIn(text));
-    return { mode: 'SharedSecret', secret, ...(text !== secret && { formerSecret: text }) };
+    return { mode: 'SharedSecret', secret: wholeSecret(secretsIn(readTextFile(nodeSecretFile).trim())) };
   } catch (error) {
     throw new StartRefused(`cannot read ${nodeSecretFile} (--node-secret-file): ${reasonOf(error)}`);
   }

@@ -88,9 +88,9 @@ describe('a record that never changes', () => {
     await storage.close();
   });
 
-  it('stays in LevelDB while the folder has the format of an earlier release', async () => {
+  it('is read, replaced and removed where an earlier release has left it in LevelDB', async () => {
     const folder = await temporaryFolder();
-    const old = await started(folder, { keepsOldFormat: true, beginsInOldFormat: () => Promise.resolve(2) });
+    const old = await started(folder, { fileKindOf: undefined as never });
     await old.write(put('cold/a', 'value'), put('state/a', 'chunk'));
     await old.storage.compact?.();
     await old.storage.close();

@@ -324,7 +324,8 @@ it('a raised format is no damage, and a repair keeps it', async () => {
       folder,
       identity: FILED.identity,
       codec: { encode: encodeStored, decode: decodeStored },
-      beginsInOldFormat: () => Promise.resolve(2),
+      versionOfNewFolder: () => Promise.resolve(8),
+      storesVersion: true,
     },
     'from memory',
   );
@@ -332,14 +333,14 @@ it('a raised format is no damage, and a repair keeps it', async () => {
   const write = startWriting(storage);
   const scrubber = defined(storage.scrubber());
 
-  await write({ type: 'Put', key: CLUSTER_VERSION_RECORD, value: { type: 'ClusterVersion', version: 3 } });
+  await write({ type: 'Put', key: CLUSTER_VERSION_RECORD, value: { type: 'ClusterVersion', version: 9 } });
   await scrubber.pass(Infinity);
   expect(scrubber.status()).toMatchObject(SOUND);
   await rm(join(folder, 'wal/identity'));
   await scrubber.pass(Infinity);
   await scrubber.heal();
 
-  expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":10');
+  expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":16');
 });
 
 it('a check and a repair do not overlap with the replacement of their file', async () => {

@@ -2,7 +2,6 @@
 
 import type { NodeOptions } from '../../../core/settings/options.js';
 import type { Step } from '../../../core/machine/machine.js';
-import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeEffect, NodeEvent, NodeMachine } from '../../../core/node/host.js';
@@ -22,7 +21,7 @@ import { PropertyBroken } from '../../../sim/world/state.js';
  */
 export interface Release {
   /** The newest cluster version that it knows. */
-  readonly newestVersion: ClusterVersion;
+  readonly newestVersion: number;
   /** Absent from the first release, which has all keys in memory. */
   readonly createKeyPages?: () => KeyPages;
   createNode(options: NodeOptions): NodeMachine;

@@ -5,7 +5,7 @@ import { sha256 } from '../../../core/collections/sha256.js';
 import type { Step } from '../../../core/machine/machine.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
-import { isUpgradePending, versionInUse } from '../../../core/versions/cluster-version.js';
+import { isUpgradePending, PREVIOUS_VERSION } from '../../../core/versions/cluster-version.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeEffect } from '../../../core/node/host.js';
@@ -34,6 +34,7 @@ export const REACHED = {
   downgrade: 'the release starts on a folder that the current code has written',
   snapshotUp: 'the current code installs a snapshot of the release',
   snapshotDown: 'the release installs a snapshot of the current code',
+  converted: 'the current code applies entries of an older release again',
   finalized: 'the upgrade is finalized',
   removed: 'dead entries are removed after the upgrade',
   pages: 'the current code pages out keys',
@@ -50,6 +51,7 @@ export function createUpgradeRules(release: Release, context: RunContext): Upgra
   const digests = new Map<string, number>();
   const contents = new Map<string, string>();
   const running = new Map<number, NodeState>();
+  const appliedByRelease = new Set<string>();
   const writtenByCurrent = new Set<number>();
 
   /** Which keys are on the disk differs between replicas. All else is the same, byte for byte. */
@@ -86,7 +88,7 @@ export function createUpgradeRules(release: Release, context: RunContext): Upgra
     running.set(node, state);
     pages.note(effects);
     pagesOfRelease?.note(effects);
-    if (!isOfRelease(state) && isUpgradePending(state)) {
+    if (!isOfRelease(state) && isUpgradePending(state) && release.newestVersion === PREVIOUS_VERSION) {
       for (const effect of effects) {
         if (effect.type !== 'Persist') continue;
         writtenByCurrent.add(node);
@@ -99,14 +101,13 @@ export function createUpgradeRules(release: Release, context: RunContext): Upgra
       const known = before && radixGet(before.groups, group)?.partition;
       if (known === partition) return;
       const { applied, digest, paged } = partition;
+      const place = `${group} ${applied}`;
+      if (isOfRelease(state)) appliedByRelease.add(place);
+      else if (known !== undefined && applied > 0 && appliedByRelease.has(place))
+        context.reach(REACHED.converted);
       compare(digests, node, group, applied, digest);
       const isInstalled = known !== undefined && known.applied < raft.log.baseIndex;
       if (isInstalled) noteSnapshot(state, running.get(raft.leader));
-      if (paged !== undefined && versionInUse(state.membership) === 1)
-        throw new PropertyBroken(
-          COMPATIBLE,
-          `node ${node} has paged out keys, which the release would not find`,
-        );
       if (paged !== undefined && !isOfRelease(state)) context.reach(REACHED.pages);
       if (partition.removed !== undefined) context.reach(REACHED.removed);
       if (known?.applied !== applied && (applied % COMPARED_EVERY === 0 || isInstalled))

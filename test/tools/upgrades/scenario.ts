@@ -1,6 +1,6 @@
 /** Scenarios of an upgrade: those of other profiles, in which nodes also change their program, and an operator finalizes. */
 
-import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
+import { PREVIOUS_VERSION } from '../../../core/versions/cluster-version.js';
 import type { Fault } from '../../../sim/scenario/fault.js';
 import { scenarioOf, type ProfileName } from '../../../sim/store/profiles/profiles.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
@@ -12,10 +12,8 @@ import { drawBelow, drawBetween, streamOf } from '../../../sim/world/chance.js';
 export interface UpgradeSettings extends KeyValueSettings {
   /** From then on the operator tries to finalize, until it is done. Absent for never. */
   readonly finalizeAtMs?: number;
-  /** The version at which the cluster begins; 1 when absent. */
-  readonly beginsAt?: ClusterVersion;
-  /** Until this time, the operator asks nodes of the release to finalize the release's own version. Absent for never. */
-  readonly finalizesReleaseUntilMs?: number;
+  /** The version at which the cluster begins. */
+  readonly beginsAt: number;
 }
 
 export type UpgradeScenario = Scenario<UpgradeSettings>;
@@ -59,10 +57,10 @@ const LEFT_OUT: readonly Fault['type'][] = [
 ];
 
 /** @param release the newest cluster version that the release knows. */
-export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeScenario {
-  // Among four clusters, two begin at the version of the release, one is upgraded to it, and one stays at an earlier one.
-  const earlier = (1 + ((seed >>> 2) % Math.max(1, release - 1))) as ClusterVersion;
-  const beginsAt = seed % 4 < 2 ? release : earlier;
+export function upgradeScenario(seed: number, release: number): UpgradeScenario {
+  // One of four clusters that must be converted is at an earlier version than its release.
+  const isEarlier = seed % 4 === 3 && release < PREVIOUS_VERSION;
+  const beginsAt = isEarlier ? 1 + ((seed >>> 2) % release) : release;
   const profiles = beginsAt === 1 ? PROFILES : [...PROFILES, ...LATER_PROFILES];
   const baseScenario = shortened(scenarioOf(profiles[seed % profiles.length] as ProfileName, seed));
   const base = release > 1 && seed % 3 === 0 ? withDeadEntries(baseScenario) : baseScenario;
@@ -82,7 +80,8 @@ export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeS
   const faults = base.faults.filter(
     ({ type }) => !LEFT_OUT.includes(type) || (type === 'LoseDisk' && beginsAt > 1),
   );
-  const changes = changesOfProgram(base, finalizeAtMs !== undefined);
+  const changes =
+    release < PREVIOUS_VERSION ? conversion(base) : changesOfProgram(base, finalizeAtMs !== undefined);
   return {
     ...base,
     system: 'upgrades',
@@ -91,7 +90,6 @@ export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeS
       node,
       beginsAt,
       ...(finalizeAtMs !== undefined && { finalizeAtMs }),
-      ...(beginsAt < release && seed % 4 === 2 && { finalizesReleaseUntilMs: calm.atMs }),
     },
     faults: [...faults, ...changes].sort((a, b) => a.atMs - b.atMs),
     calm: { ...calm, heal: 'all', limitMs: 3 * calm.limitMs },
@@ -118,6 +116,15 @@ function shortened(scenario: KeyValueScenario): KeyValueScenario {
     calm: { ...calm, atMs },
     minimumMs: atMs,
   };
+}
+
+/** All nodes are killed at one moment, whatever they are doing, and start with the current code. */
+function conversion({ seed, nodes, spares = 0, calm }: Scenario): readonly Fault[] {
+  const atMs = drawBetween(streamOf(seed, 'program', 0), calm.atMs >>> 2, (3 * calm.atMs) >>> 2, 0, 2);
+  return Array.from({ length: nodes + spares }, (_, at) => {
+    const downMs = drawBetween(streamOf(seed, 'program', at + 1), 10, 1_500, 0, 2);
+    return { type: 'Upgrade', atMs, downMs, node: at + 1, version: Program.current };
+  });
 }
 
 /** Each node goes up and down at times of its own, also while the operator finalizes. */

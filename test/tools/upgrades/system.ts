@@ -4,6 +4,7 @@
  */
 
 import { radixGet } from '../../../core/collections/radix-array.js';
+import type { StoredRecord } from '../../../core/machine/machine.js';
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';
@@ -14,9 +15,12 @@ import type { NodeState } from '../../../core/node/state.js';
 import type { NodeOptions } from '../../../core/settings/options.js';
 import {
   CLUSTER_VERSION,
+  CLUSTER_VERSION_RECORD,
+  PREVIOUS_VERSION,
   versionInUse,
   type ClusterVersion,
 } from '../../../core/versions/cluster-version.js';
+import { convertedVersion } from '../../../core/versions/migrations/converted-version.js';
 import { checkLinearizable } from '../../../sim/check/linearizability/check.js';
 import { keyValueModel } from '../../../sim/check/linearizability/key-value-model.js';
 import { removingModel } from '../../../sim/check/linearizability/removing-model.js';
@@ -58,12 +62,15 @@ export function upgradeSystem(release: Release): UpgradeSystem {
   return {
     name: 'upgrades',
     storm: (seed) => upgradeScenario(seed, release.newestVersion),
-    sometimes: Object.values(REACHED).filter((what) => what !== REACHED.removed || release.newestVersion > 1),
+    sometimes:
+      release.newestVersion < PREVIOUS_VERSION
+        ? [REACHED.converted, REACHED.finalized]
+        : Object.values(REACHED).filter((what) => what !== REACHED.converted),
     parcels: { kindOf, bytesOf },
     leads: (state, group) => radixGet(state.groups, group)?.raft.role === 'leader',
     machineOf(scenario) {
       const cluster: Versions = {
-        beginsAt: scenario.settings.beginsAt ?? 1,
+        beginsAt: scenario.settings.beginsAt,
         ofFolders: new Map(),
         inUse: new Map(),
       };
@@ -75,10 +82,10 @@ export function upgradeSystem(release: Release): UpgradeSystem {
 
 /** The state of a server outside its machine. */
 interface Versions {
-  readonly beginsAt: ClusterVersion;
+  readonly beginsAt: number;
   /** By node: the cluster version at which its folder began, and the one that it used last. */
-  readonly ofFolders: Map<NodeId, ClusterVersion>;
-  readonly inUse: Map<NodeId, ClusterVersion>;
+  readonly ofFolders: Map<NodeId, number>;
+  readonly inUse: Map<NodeId, number>;
 }
 
 /**
@@ -92,7 +99,8 @@ function machineOf(release: Release, options: NodeOptions, program: number, clus
   const machines = new Map<string, NodeMachine>();
 
   function machineFor(isRelease: boolean): NodeMachine {
-    const clusterVersion = ofFolders.get(node) ?? beginsAt;
+    const ofFolder = ofFolders.get(node) ?? beginsAt;
+    const clusterVersion = (isRelease ? ofFolder : Math.max(ofFolder, PREVIOUS_VERSION)) as ClusterVersion;
     const name = `${isRelease} ${clusterVersion}`;
     const own = { ...options, clusterVersion };
     const machine = machines.get(name) ?? (isRelease ? releaseNode(release, own) : createNode(own));
@@ -105,11 +113,15 @@ function machineOf(release: Release, options: NodeOptions, program: number, clus
       // A founder at the first version never loses its folder: it is empty only before the first write.
       if (boot.stored.length === 0 && (beginsAt > 1 || options.voters.length === 0)) {
         const others = [...inUse].filter(([other]) => other !== node).map(([, version]) => version);
-        ofFolders.set(node, Math.min(newest, ...(others.length > 0 ? others : [beginsAt])) as ClusterVersion);
+        ofFolders.set(node, Math.min(newest, ...(others.length > 0 ? others : [beginsAt])));
       }
       const stored = boot.stored.map(({ value }) => (value.type === 'ClusterVersion' ? value.version : 0));
       const version = stored.reduce((a, b) => Math.max(a, b), ofFolders.get(node) ?? beginsAt);
-      return machineFor(program === Program.release && version <= newest).start(boot);
+      if (program === Program.release && version <= newest) return machineFor(true).start(boot);
+      return machineFor(false).start({
+        ...boot,
+        stored: converted(ofFolders.get(node) ?? beginsAt, boot.stored),
+      });
     },
     step(state, turn) {
       inUse.set(node, versionOf(release, state));
@@ -119,9 +131,25 @@ function machineOf(release: Release, options: NodeOptions, program: number, clus
   };
 }
 
-function versionOf({ newestVersion }: Release, state: NodeState): ClusterVersion {
+/** The records as the storage gives them to the current code. */
+function converted(
+  ofFolder: number,
+  stored: readonly StoredRecord<Stored>[],
+): readonly StoredRecord<Stored>[] {
+  const earlier = stored.map(({ value }) => value).find((value) => value.type === 'ClusterVersion');
+  const value = convertedVersion(ofFolder, earlier);
+  if (value === undefined) return stored;
+  return [
+    { key: CLUSTER_VERSION_RECORD, value },
+    ...stored.filter(({ key }) => key !== CLUSTER_VERSION_RECORD),
+  ];
+}
+
+function versionOf({ newestVersion }: Release, state: NodeState): number {
   if (!isOfRelease(state)) return versionInUse(state.membership);
-  return state.membership.upgrade?.phase === 'pending' ? versionInUse(state.membership) : newestVersion;
+  return state.membership.upgrade?.phase === 'pending'
+    ? (state.membership.upgrade.version ?? 1)
+    : newestVersion;
 }
 
 function begin(
@@ -158,17 +186,6 @@ function begin(
     callAt(opened, opened.nowUs + FINALIZE_EVERY_MS * MS, () => finalize(opened, attempt + 1));
   }
 
-  /** The command of the release finalizes the release's version, also while some nodes run the current code. */
-  function finalizeRelease(opened: NodeWorld, untilMs: number): void {
-    const old = nodes().find(({ state }) => state !== undefined && isOfRelease(state));
-    if (old !== undefined) ask(opened, old.id, { admin: { type: 'FinalizeUpgrade' } }, () => undefined);
-    const isDone = nodes().some(
-      ({ state }) => state !== undefined && versionOf(release, state) >= release.newestVersion,
-    );
-    if (!isDone && opened.nowUs < untilMs * MS)
-      callAt(opened, opened.nowUs + FINALIZE_EVERY_MS * MS, () => finalizeRelease(opened, untilMs));
-  }
-
   return {
     observer: watched(rules.observer, members),
     orders: {
@@ -190,8 +207,6 @@ function begin(
         // Earlier releases ignore marks, and so does this one until the upgrade is finalized.
         ...(settings.tinyLimits?.includes('retryWindow') === true && { mayAskAgain: false }),
       });
-      if (settings.finalizesReleaseUntilMs !== undefined)
-        finalizeRelease(opened, settings.finalizesReleaseUntilMs);
       if (settings.finalizeAtMs !== undefined)
         callAt(opened, settings.finalizeAtMs * MS, () => finalize(opened, 0));
     },
@@ -202,13 +217,7 @@ function begin(
     judge() {
       const history = clients?.history ?? [];
       const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
-      const reachedByRelease =
-        settings.finalizesReleaseUntilMs === undefined ? (settings.beginsAt ?? 1) : release.newestVersion;
-      // Below cluster version 3, no dead entry may be missing.
-      const reclaims =
-        settings.finalizeAtMs === undefined && reachedByRelease < 3
-          ? 'nothing'
-          : reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
+      const reclaims = reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
       const failure = failureBy(() => {
         const whole = nodes().map(({ id, state }) => ({ state: state && rules.whole(id, state) }));
         checkServices(serviceHistory(history), clocks, reclaims);

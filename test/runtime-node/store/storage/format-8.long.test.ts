@@ -11,13 +11,10 @@ import { Level } from 'level';
 import { expect, it } from 'vitest';
 
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
-import { cacheLogIdentity, readLogIdentity } from '../../../../runtime-node/storage/log-folder.js';
-import { encodeIdentity, readIdentity } from '../../../../runtime-node/storage/identity.js';
-import { openStorage } from '../../../../runtime-node/storage/open.js';
+import { readLogIdentity } from '../../../../runtime-node/storage/log-folder.js';
+import { readIdentity } from '../../../../runtime-node/storage/identity.js';
 import { recordFilesIn } from '../../../../runtime-node/storage/record-files.js';
-import { IDENTITY_KEY, sealRecord } from '../../../../runtime-node/storage/record.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
-import { textCodec } from '../../support/text-codec.js';
 
 const valueOf = (i: number): string => `value ${i}`.padEnd(i % 8 === 0 ? 600 : 0, '.');
 
@@ -47,17 +44,4 @@ it('opens completely, and its state moves from LevelDB to files', async () => {
   expect(await database.keys({ gte: 'data/', lt: 'data0' }).all()).toEqual([]);
   await database.close();
   expect((await identityOf(folder)).format).toBe(16);
-});
-
-it('gets format 10 where a finalization has given it format 8', async () => {
-  const folder = await copyOfFormat8();
-  const identity = await identityOf(folder);
-  const identityFile = await cacheLogIdentity(folder);
-  await identityFile.replace(
-    sealRecord(IDENTITY_KEY, encodeIdentity(identity, identity.folder, 8, { raisedFrom: 7 })),
-  );
-
-  await (await openStorage({ folder, identity, codec: textCodec, keepsOldFormat: true })).close();
-
-  expect(await identityOf(folder)).toMatchObject({ format: 10, raisedFrom: 7 });
 });

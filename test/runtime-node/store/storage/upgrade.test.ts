@@ -18,6 +18,7 @@ import { decodeStored, encodeStored } from '../../../../core/wire/records/stored
 import { openStorage } from '../../../../runtime-node/storage/open.js';
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
+import { textCodec } from '../../support/text-codec.js';
 import { cacheLogIdentity } from '../../../../runtime-node/storage/log-folder.js';
 import { IDENTITY_KEY, sealRecord } from '../../../../runtime-node/storage/record.js';
 
@@ -117,7 +118,7 @@ it.each([
   },
 );
 
-it('a folder of format 7 keeps it until a cluster version is stored, and leaves that version to the record', async () => {
+it('a folder of format 15 keeps it until a cluster version is stored, and leaves that version to the record', async () => {
   const folder = await temporaryFolder();
   const open = () =>
     openStorage<Stored>({
@@ -126,7 +127,8 @@ it('a folder of format 7 keeps it until a cluster version is stored, and leaves 
       codec: { encode: encodeStored, decode: decodeStored },
       isState: isStateKey,
       keepsOldFormat: true,
-      beginsInOldFormat: () => Promise.resolve(2),
+      versionOfNewFolder: () => Promise.resolve(8),
+      storesVersion: true,
     });
   const write = async (key: string, value: Stored): Promise<string> => {
     const storage = await open();
@@ -137,20 +139,33 @@ it('a folder of format 7 keeps it until a cluster version is stored, and leaves 
     await storage.close();
     return readFile(join(folder, 'wal/identity'), 'latin1');
   };
-  const value = { type: 'ClusterVersion', version: 3 } as const;
+  const value = { type: 'ClusterVersion', version: 9 } as const;
 
-  expect(await write('other', value)).toContain('"format":7');
-  expect(await write(CLUSTER_VERSION_RECORD, value)).toContain('"format":10');
-  expect(await write('after a restart', value)).toContain('"format":10');
+  expect(await write('other', value)).toContain('"format":15');
+  expect(await write(CLUSTER_VERSION_RECORD, value)).toContain('"format":16');
+  expect(await write('after a restart', value)).toContain('"format":16');
 
   // After a crash between the two writes, the node must still know that its cluster has an upgrade.
   const storage = await open();
   await storage.close();
-  expect(storage.clusterVersion).toBe(2);
-  expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 4 })).toContain('"format":11');
-  expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 5 })).toContain('"format":12');
-  expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 6 })).toContain('"format":13');
-  expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 7 })).toContain('"format":14');
-  expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 8 })).toContain('"format":15');
-  expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 9 })).toContain('"format":16');
+  expect(storage.clusterVersion).toBe(8);
+});
+
+it("the key of the store's version means nothing in the folder of another machine", async () => {
+  const folder = await temporaryFolder();
+  const storage = await openStorage({
+    folder,
+    identity: { cluster: 'c', node: 1, partitions: 1, voters: [1] },
+    codec: textCodec,
+    versionOfNewFolder: () => Promise.resolve(8),
+  });
+
+  await new Promise((completed, failed) => {
+    storage.start({ completed, failed });
+    const changes = [{ type: 'Put', key: CLUSTER_VERSION_RECORD, value: 'mine' }] as const;
+    storage.write({ type: 'Persist', write: writeNumber(1), changes });
+  });
+  await storage.close();
+
+  expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":15');
 });
