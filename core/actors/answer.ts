@@ -46,7 +46,7 @@ export function answer(
   }
 }
 
-/** A result without the field that earlier releases lack. */
+/** A result without the field that the previous release lacks. */
 function sendable(turn: Turn, result: ForwardResult): ForwardResult {
   if (result.type !== 'Executed' || result.isTooOld !== true || isEnabled(turn, 'marks')) return result;
   const { isTooOld: _isTooOld, ...plain } = result;

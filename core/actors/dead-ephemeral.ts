@@ -5,7 +5,6 @@
  */
 
 import { monotonicMs } from '../machine/units.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import { reclaim } from '../partition/dead/reclaim.js';
 import { findDead, earliestDeathMs } from '../partition/dead/search.js';
 import { bytesInMemory, countDead, measure } from '../partition/paging/paged-maps.js';
@@ -47,7 +46,6 @@ function hasTooManyDead(turn: Turn, state: PartitionState): boolean {
 
 /** How many milliseconds a dead ephemeral entry is kept; undefined for no limit. `isSurplus`: there are too many dead entries. */
 function keptFor(turn: Turn, isSurplus: boolean): number | undefined {
-  if (!isEnabled(turn, 'deadEntries')) return undefined;
   const { removeDeadEntriesAfterMs: afterMs, persistentRevisionCleanupMs: cleanupMs } = turn.options;
   const bySetting = afterMs > 0 ? Math.max(afterMs, cleanupMs) : undefined;
   return isSurplus ? Math.min(MIN_KEPT_MS, bySetting ?? MIN_KEPT_MS) : bySetting;

@@ -120,9 +120,7 @@ function endedIn(
  */
 export function expiryOfLease(turn: Turn, { space, name, armedAt, endsAt }: ArmedLease): Expiry {
   const agoMs = turn.now.monotonic - endsAt - 1;
-  return space === 'key' && agoMs > 0 && isEnabled(turn, 'leaseClock')
-    ? { space, name, armedAt, agoMs }
-    : { space, name, armedAt };
+  return space === 'key' && agoMs > 0 ? { space, name, armedAt, agoMs } : { space, name, armedAt };
 }
 
 type KeepLease = (leases: Leases, lease: ArmedLease, turn: Turn, contents: Contents) => Leases;

@@ -5,7 +5,6 @@ import { entityNamed } from '../machine/entity.js';
 import type { Operation } from '../operations/command.js';
 import { parseEntityKey } from '../operations/entity-command.js';
 import type { NodeOptions } from '../settings/options.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import type { Turn } from './turn.js';
 
 /**
@@ -36,6 +35,5 @@ export function admitted(turn: Turn, operation: Operation): Operation | string {
   const message = admitMessage(entity, operation.message);
   if (typeof message === 'string') return message;
   if (entity.schema === undefined) return operation;
-  if (!isEnabled(turn, 'sentDigests')) return { ...operation, message };
   return { ...operation, message, sentDigest: digestOfMessage(entity, operation.message) };
 }

@@ -6,11 +6,10 @@ import { isJoinable } from '../operations/joined-writes.js';
 import { comparedBytes } from '../operations/key-value-command.js';
 import type { JoinableOperation } from '../operations/transaction-command.js';
 import { bytesOfStaged } from '../operations/validate-transaction.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import type { Turn } from './turn.js';
 
 export function joinsWrites(turn: Turn): boolean {
-  return turn.options.maxJoinedWrites > 1 && isEnabled(turn, 'joinedWrites');
+  return turn.options.maxJoinedWrites > 1;
 }
 
 export function mayJoin(turn: Turn, operation: Operation): operation is JoinableOperation {

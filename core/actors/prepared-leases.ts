@@ -15,7 +15,6 @@ import type { Work } from '../operations/command.js';
 import { namedIn, type LogEntry } from '../operations/log-entry.js';
 import type { Contents } from '../partition/contents.js';
 import { givesLeases, preparedIn } from '../partition/transactions/write-intents.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import { withKeptLease } from './lease-room.js';
 import type { GroupView, Turn } from './turn.js';
 
@@ -42,7 +41,7 @@ interface Applied {
 export function startsLeases(turn: Turn, work: Work): boolean {
   if (work.type === 'Batch')
     return work.operations.some(({ operation }) => operation !== undefined && startsLeases(turn, operation));
-  return work.type === 'Prepare' && givesLeases(work.writes) && isEnabled(turn, 'leasesFromPrepare');
+  return work.type === 'Prepare' && givesLeases(work.writes);
 }
 
 /** Notes the prepares of an entry, and updates the leases of the keys whose transactions it settles. */

@@ -64,9 +64,7 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const since = parent === undefined ? ZERO_TIMESTAMP : endOfMillisecond(parent.timeMs);
   const writer = startParts(plan.id, partBytes, plan.isPacked);
   const { layout, removed } = images;
-  const policyVersions = hasFeature(images.after.membership, 'policiesInBackups')
-    ? policyVersionsOf(images)
-    : [];
+  const policyVersions = policyVersionsOf(images);
   const lockWaitMs = hasHeldLocks(images) ? yield* lockWaitOf(images) : 0;
   const ofCluster = {
     ...(removed && { removed }),

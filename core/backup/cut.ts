@@ -36,7 +36,6 @@ import type { PartitionState } from '../partition/partition.js';
 import { forEachUnfinished } from '../partition/transactions/transaction-records.js';
 import { BACKUP_LEARNER_KEY_PREFIX } from '../placement/backup-learners.js';
 import { META_GROUP } from '../placement/roster.js';
-import { hasFeature } from '../versions/cluster-version.js';
 import type { ChangeNotice, KeyChange } from '../watches/change.js';
 import { watermarkOf } from '../watches/cursor.js';
 import { rangeOfKey, type Layout } from './layout.js';
@@ -94,9 +93,7 @@ export function endOfMillisecond(ms: number): Timestamp {
 }
 
 export function startCut(state: NodeState, now: Clocks, options: CutOptions, pin: Cut['pin']): Cut {
-  // At the first cluster version, a cluster has no map, and refuses the read.
-  const readsMap = options.readsMap && hasFeature(state.membership, 'partitionMap');
-  const { partitions } = options;
+  const { partitions, readsMap } = options;
   return {
     partitions,
     readsMap,

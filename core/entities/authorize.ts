@@ -25,10 +25,7 @@ export function decodeCaller(text: string | undefined): Caller | undefined {
   return text === undefined ? undefined : (readValue(text) as Caller);
 }
 
-/**
- * Whether two encoded callers are known to be different users. False if either is missing, because a node of an earlier release
- * sends no caller.
- */
+/** Whether two encoded callers are known to be different users. False if either is missing, as in the records of a node without users. */
 export function areOtherUsers(a: string | undefined, b: string | undefined): boolean {
   return a !== undefined && b !== undefined && decodeCaller(a)?.user !== decodeCaller(b)?.user;
 }

@@ -46,18 +46,13 @@ export interface Surroundings {
   readonly caller: string | undefined;
   /** The reading of the partition's lease clock (`partition/lease-clock.ts`), from which new timers count. */
   readonly clockMs: number;
-  /**
-   * The prefix for the ids of the messages that this handler sends (`idPrefix`). Undefined until the upgrade of the cluster is
-   * finalized.
-   */
-  readonly ids: string | undefined;
+  /** The prefix for the ids of the messages that this handler sends (`idPrefix`). */
+  readonly ids: string;
   /**
    * Whether a full outbox makes the handler fail. False for a workflow, which starts its steps only when the outbox has capacity
    * for them.
    */
   readonly isLimited: boolean;
-  /** Whether effects may name their keys. False until the upgrade of the cluster is finalized. */
-  readonly hasNamedKeys: boolean;
   readonly origin: Origin;
 }
 
@@ -70,7 +65,7 @@ const TIMER_BYTES = 24;
 export function contextOf(
   entity: Entity,
   asked: Asked,
-  { id, now, caller, origin, clockMs, ids, isLimited, hasNamedKeys }: Surroundings,
+  { id, now, caller, origin, clockMs, ids, isLimited }: Surroundings,
 ): HandlerContext<unknown, unknown, unknown> {
   /**
    * The bytes that this handler has added. Far beyond a limit, nothing more is encoded. The handler fails when it returns, also if
@@ -83,13 +78,7 @@ export function contextOf(
     (...given: Given): void =>
       asked.isOver ? undefined : act(...given);
 
-  function needUpgrade(what: string): string {
-    if (ids !== undefined) return ids;
-    throw new Error(`${what} needs a finalized upgrade: run \`wavetank upgrade finalize\``);
-  }
-
   function cancel(name: string): void {
-    needUpgrade('a timer with a name');
     checkTimerName(name);
     asked.timers = asked.timers.filter((timer) => timer.name !== name);
   }
@@ -117,9 +106,8 @@ export function contextOf(
   }
 
   function post(to: unknown, input: unknown, next: Value): void {
-    const prefix = needUpgrade('a message to an entity or an effect');
     if (isFarBeyond(added.outbox, MAX_OUTBOX_BYTES)) throw outboxTooLarge(undefined);
-    const key = isEffect(to) ? namedKey(to, input, hasNamedKeys) : undefined;
+    const key = isEffect(to) ? namedKey(to, input) : undefined;
     const item = { ...addressed(entity, to, input, next !== null, now), next, ...(key && { key }) };
     if (asked.outbox.length >= MAX_OUTBOX && isLimited && asked.outbox.filter(isOwnItem).length >= MAX_OUTBOX)
       throw new Error(
@@ -127,7 +115,7 @@ export function contextOf(
       );
     asked.sent += 1;
     added.outbox += item.message.length + (next?.length ?? 0);
-    asked.outbox.push({ ...item, id: messageId(prefix, asked.sent) });
+    asked.outbox.push({ ...item, id: messageId(ids, asked.sent) });
   }
 
   return {
@@ -144,7 +132,6 @@ export function contextOf(
       setTimer({ delayMs: Math.ceil(ms), dueAt: now + Math.ceil(ms) }, later, name);
     }),
     at: whileRunning((time, later, name) => {
-      needUpgrade('at');
       checkDate(time);
       setTimer({ delayMs: 0, dueAt: Math.ceil(time), isDate: true }, later, name);
     }),
@@ -159,7 +146,6 @@ export function contextOf(
       post(to, input, encodeWithin(entity, then, 'the message for the result'));
     }),
     publish: whileRunning((event) => {
-      needUpgrade('publish');
       if (isFarBeyond(added.events, entity.maxBytes))
         throw tooLarge(entity, undefined, 'the list of its events');
       const bytes = encodeWithin(entity, event, 'the event');
@@ -167,7 +153,6 @@ export function contextOf(
       asked.events.push({ bytes });
     }),
     destroy: whileRunning(() => {
-      needUpgrade('destroy');
       asked.destroys = true;
     }),
   };

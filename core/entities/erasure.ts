@@ -14,7 +14,7 @@ import { ERASURE, type Erasure } from './workflow-host.js';
 export function outboxAfterErasure(
   entity: Entity,
   { state, outbox = [] }: EntityRecord,
-  { id, ids = '' }: EntityInput,
+  { id, ids }: EntityInput,
 ): readonly Outgoing[] {
   const run = (entity as { readonly [ERASURE]?: Erasure })[ERASURE];
   const kept = outbox.filter(

@@ -21,7 +21,6 @@ import { isHandled, withHandled } from './handled.js';
 import { originOf, type EntityInput } from './input.js';
 import { messageId } from './message-ids.js';
 import { isStopped, NO_ENTITY_RECORD, type EntityRecord, type EntityTimer, type Outgoing } from './record.js';
-import { runRulesOf } from './run-rules.js';
 import { checkShape } from './shape.js';
 import { keepReplay, WORKFLOW_HOST, workflowHostOf, takeReplay } from './workflow-host.js';
 
@@ -54,7 +53,7 @@ export function isRepeatedLater({ error, envelope }: EntityRecord): boolean {
 
 /** The record after a message that failed: the same state. Nobody repeats a timer's message, so the timer is set again, with back-off. */
 export function failMessage(before: EntityRecord, input: EntityInput, reason: string): EntityRecord {
-  const { timer, envelope, ids = '' } = input;
+  const { timer, envelope, ids } = input;
   const error = storedReason(reason);
   const failed = { ...unchanged(before, input), error };
   if (envelope?.kind === 'call') {
@@ -62,7 +61,7 @@ export function failMessage(before: EntityRecord, input: EntityInput, reason: st
     const handled = withHandled(before.handled, envelope);
     return { ...failed, handled, outbox: [...(before.outbox ?? []), failure] };
   }
-  const outbox = input.hasRows && envelope && withResultKept(before.outbox, envelope, input.message, error);
+  const outbox = envelope && withResultKept(before.outbox, envelope, input.message, error);
   if (outbox) return { ...failed, message: NO_BYTES, error: '', failure: error, outbox };
   if (timer === undefined) return failed;
   const { dueAt, message, name } = timer;
@@ -135,8 +134,7 @@ function handleEnvelope(
   if (result === undefined) return upkeep(before, input);
   const { next } = hasOldMessages(entity, before) ? convertedCall(entity, before, open) : open;
   const message = messageForResult(entity, next as Uint8Array, result, input.types);
-  // Store the result's own kind instead of `kept`. Clients of release 0.2.0 read these records, and know neither the kind `kept`
-  // nor `erase`.
+  // The record says what kind of result the handler got, whether it was kept before or not.
   const ended = kind === 'kept' ? plainEnvelope(result.kind, id) : envelope;
   return runHandler(
     entity,
@@ -213,8 +211,7 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
   const stored = stateInRecord(entity, before) as object;
   const shape = entity.isWorkflow || input.isBeforeShapes ? undefined : checkShape(entity, before, stored);
   const draft = entity.isWorkflow ? stored : drafts.createDraft(stored);
-  const isLimited = !entity.isWorkflow || input.hasRows !== true;
-  const { hasNamedKeys } = runRulesOf(input);
+  const isLimited = !entity.isWorkflow;
   const context = contextOf(entity, asked, {
     id,
     now,
@@ -223,7 +220,6 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
     clockMs,
     ids,
     isLimited,
-    hasNamedKeys,
   });
   if (entity.isWorkflow)
     Object.assign(context, { [WORKFLOW_HOST]: workflowHostOf(entity, asked, before, input) });

@@ -18,19 +18,8 @@ export interface EntityInput {
   readonly wallMs: number;
   /** The reading of the partition's lease clock (`partition/lease-clock.ts`); absent for 0. */
   readonly clockMs?: number;
-  /** The prefix for the ids of the messages that the handler sends (`idPrefix`). Absent until the upgrade of the cluster is finalized. */
-  readonly ids?: string | undefined;
-  /**
-   * Whether the cluster has the feature `entityRows`: journals and long outboxes in keys of their own. False until that upgrade
-   * is finalized.
-   */
-  readonly hasRows?: boolean;
-  /** True while the cluster lacks the workflow feature `recordedInputs`: until the upgrade from release 0.3.0 is finalized. */
-  readonly isBeforeRunRules?: boolean;
-  /** True while the cluster lacks `keysFromInputs`: until the upgrade from release 0.4.0 is finalized. */
-  readonly isBeforeThirdRules?: boolean;
-  /** True while the cluster lacks `namedKeys`: until the upgrade from release 0.5.0 is finalized. */
-  readonly isBeforeFourthRules?: boolean;
+  /** The prefix for the ids of the messages that the handler sends (`idPrefix`). */
+  readonly ids: string;
   /** True while the cluster lacks `entityShapes`: until the upgrade from release 0.7.0 is finalized. */
   readonly isBeforeShapes?: boolean;
   /** The message is the result of a call that a workflow has stopped. */

@@ -13,12 +13,8 @@ import type { EntityInput } from './input.js';
 import { messageId } from './message-ids.js';
 import { LOST, STOPPED, type EntityRecord, type EntityTimer, type Outgoing } from './record.js';
 import { RUN_LIMITS, type RunLimits } from './run-limits.js';
-import { runRulesOf, type RunRules } from './run-rules.js';
 
 export interface WorkflowHost {
-  /** Whether the cluster has the feature `entityRows`, which journals need. False until that upgrade is finalized. */
-  readonly hasRows: boolean;
-  readonly rules: RunRules;
   readonly limits: RunLimits;
   /** The message is the result of a call that the run has stopped. */
   readonly isOfStoppedCall: boolean;
@@ -30,7 +26,8 @@ export interface WorkflowHost {
   readonly serial: number;
   /** The journal before this message. */
   readonly journal: readonly Uint8Array[];
-  append(row: Uint8Array): void;
+  /** Absent where no journal is kept. All steps then stay in the state. */
+  readonly append?: (row: Uint8Array) => void;
   clearJournal(): void;
   /** Returns the value that `remember` got for this state, once; otherwise undefined. */
   recall(): unknown;
@@ -99,7 +96,7 @@ export function workflowHostOf(
   { state, journal = [], timersSet }: EntityRecord,
   input: EntityInput,
 ): WorkflowHost {
-  const { envelope, ids = '', hasRows = false, clockMs, onThrown } = input;
+  const { envelope, ids, clockMs, onThrown } = input;
   const { outbox, events } = asked;
   let [counted, bytes] = [0, 0];
   /**
@@ -109,8 +106,6 @@ export function workflowHostOf(
   const places = new Map<string | undefined, number>();
   let indexed = 0;
   return {
-    hasRows,
-    rules: runRulesOf(input),
     limits: input.limits ?? RUN_LIMITS,
     isOfStoppedCall: input.isOfStoppedCall === true,
     sentAs: envelope === undefined || envelope.from === '' ? undefined : [envelope.from, envelope.id],

@@ -8,23 +8,14 @@ export const MAX_NAMED_KEY: number = 255;
 /**
  * Undefined for an effect with `'perCall'`.
  *
- * @param isEnabled false while the upgrade is pending: a leader of an earlier release would give the call another key.
  * @throws Error
  */
-export function namedKey(effect: Effect, input: unknown, isEnabled: boolean): string | undefined {
+export function namedKey(effect: Effect, input: unknown): string | undefined {
   if (typeof effect.idempotencyKey !== 'object') return undefined;
-  if (!isEnabled) throw new Error(whyNoNamedKey(effect.name));
   const key: unknown = effect.idempotencyKey.from(input);
   if (typeof key === 'string' && key !== '' && key.length <= MAX_NAMED_KEY && key.isWellFormed()) return key;
   const got = typeof key === 'string' ? `a text of ${key.length}` : `a value of the type ${typeof key}`;
   throw new Error(
     `idempotencyKey of "${effect.name}" must return a well-formed text of 1 to ${MAX_NAMED_KEY} characters, but gave ${got}`,
-  );
-}
-
-export function whyNoNamedKey(effect: string): string {
-  return (
-    `idempotencyKey of "${effect}" needs a finalized upgrade, because an older leader would ignore it: ` +
-    "run `wavetank upgrade finalize`, or deploy the effect with 'perCall' until then"
   );
 }

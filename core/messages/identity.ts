@@ -21,7 +21,7 @@ export interface IdentityAsk {
   readonly progress: number;
   /** The network address of the sender; empty if it has none configured. */
   readonly address: string;
-  /** The `incarnation` of the sender. Nodes up to 0.6.0 send none. */
+  /** The `incarnation` of the sender. */
   readonly run?: string;
 }
 
@@ -43,7 +43,7 @@ export interface IdentityAnswer {
   readonly founders: readonly Founder[];
   /** The newest roster that the answering node knows to be committed; absent if it knows none. */
   readonly roster?: Roster;
-  /** The `run` of the question. Nodes up to 0.6.0 send none. */
+  /** The `run` of the question. */
   readonly run?: string;
 }
 

@@ -12,7 +12,6 @@ import type { SessionAnswer } from '../transactions/calls.js';
 import type { SessionCall } from '../transactions/session-state.js';
 import type { AdminAnswer, ChangeMembers, GroupReport, TransferLeadership } from './admin.js';
 import type { IdentityMessage } from './identity.js';
-import type { UpgradePhase } from '../versions/cluster-version.js';
 import type { Roster } from '../placement/roster.js';
 import type { PlacementCommand } from './placement-admin.js';
 import type { PlacementMessage } from './placement-messages.js';
@@ -159,7 +158,7 @@ export interface Heartbeats {
    * concerns the receiver.
    */
   readonly beat: Beat | undefined;
-  /** The sender's wall clock. Older releases do not send it. */
+  /** The sender's wall clock. */
   readonly clock?: ClockReading;
 }
 
@@ -190,7 +189,7 @@ export interface HeartbeatAnswers {
   readonly items: readonly GroupHeartbeatAnswer[];
   /** Answers a `Beat`: whether exactly the groups that it covers are quiescent on the answering node. Undefined if no beat was received. */
   readonly agrees: boolean | undefined;
-  /** The sender's wall clock. Older releases do not send it. */
+  /** The sender's wall clock. */
   readonly clock?: ClockReading;
 }
 
@@ -264,7 +263,7 @@ export interface RosterAsk {
   readonly type: 'RosterAsk';
   /** True if the sender is handing over its leaderships, and must not be given new ones. */
   readonly draining: boolean;
-  /** Set while the sender's heap is full, and once afterwards. Releases up to 0.4.0 skip it. @internal */
+  /** Set while the sender's heap is full, and once afterwards. @internal */
   readonly heap?: 'full' | 'free';
   /** Likewise for its disk, from cluster version 9 on. @internal */
   readonly disk?: 'full' | 'free';
@@ -292,15 +291,7 @@ export interface SurveyAnswer {
   readonly groups: readonly GroupReport[];
   /** The node takes no part in the cluster yet: it has lost its data, or waits for others. */
   readonly isMuted: boolean;
-  /**
-   * In a cluster that was created at the first cluster version: whether this node has finalized the upgrade from it. The first
-   * release does not send it.
-   */
-  readonly upgrade?: UpgradePhase;
-  /**
-   * If `asksVersions` was set: the cluster version on the node's disk, and the newest version that its program supports. Absent
-   * from both releases 0.1.0.
-   */
+  /** If `asksVersions` was set: the cluster version on the node's disk, and the newest version that its program supports. */
   readonly clusterVersion?: number;
   readonly newestVersion?: number;
   /** The groups whose replica on this node is damaged and waits for a copy of the state. Absent for none. */
@@ -334,11 +325,8 @@ export interface MemberMessage {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: NodeMessage;
-  /**
-   * Set if the sender's cluster was created at the first cluster version and has finalized an upgrade (`node/upgrade-mail.ts`).
-   * `recorded` also says that the sender's roster has a folder id for the receiver.
-   */
+  /** Set if the sender's cluster began at the first cluster version. Both values mean the same. */
   readonly upgrade?: 'finalized' | 'recorded';
-  /** The sender has finalized an upgrade to this version, which is 3 or more. */
+  /** The sender's cluster version, if an earlier release created the cluster (`node/upgrade-mail.ts`). */
   readonly clusterVersion?: number;
 }

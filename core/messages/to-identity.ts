@@ -15,8 +15,6 @@ export type ToIdentity =
   | { readonly to: 'identity'; readonly type: 'MemberMet'; readonly from: NodeId }
   /** This node knows a newer roster. */
   | { readonly to: 'identity'; readonly type: 'RosterChanged' }
-  /** The upgrade from the first cluster version is finalized. This node has run without an identity so far, and gets one now. */
-  | { readonly to: 'identity'; readonly type: 'UpgradeFinalized' }
   /** Send this answer to a client, with the reason why this node is not a member. */
   | {
       readonly to: 'identity';

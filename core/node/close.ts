@@ -52,7 +52,7 @@ import type { GroupState, Held, NodeState } from './state.js';
 import type { NodeTurn, PartitionActors } from './turn.js';
 import type { NodeEffect } from './host.js';
 import { hasDeadRecords, isWorthCheckpoint } from '../actors/garbage.js';
-import { announcesUpgrade, upgradedMail } from './upgrade-mail.js';
+import { upgradedMail } from './upgrade-mail.js';
 import { createReplica, noteMapVersion, purgeReplica } from './replicas.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';
 import { closeMain, countWork, withPostsToWorkers } from './threads/main-thread.js';
@@ -373,7 +373,7 @@ function mailOf(turn: NodeTurn, given: readonly Addressed[]): readonly Addressed
   const { health } = membership.state;
   const hasDetours = health !== undefined && health.detours.length > 0;
   const messages = hasDetours ? given.map((message) => detoured(options.node, health, message)) : given;
-  if (announcesUpgrade(membership.state)) return upgradedMail(turn, messages);
+  if (membership.state.upgrade !== undefined) return upgradedMail(turn, messages);
   return identity.state === undefined ? messages : messages.map((message) => mailed(options.node, message));
 }
 

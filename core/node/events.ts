@@ -116,8 +116,7 @@ function expectSilence(turn: NodeTurn, { node, forMs }: ReportBusy): void {
 
 function received(turn: NodeTurn, from: NodeId, sent: NodeMessage): void {
   if (sent.type === 'ThreadPost') return postReceived(turn, from, sent);
-  const isUpgraded = sent.type === 'MemberMessage' && (sent.upgrade ?? sent.clusterVersion) !== undefined;
-  const mail = isUpgraded ? openUpgradedMail(turn, sent) : sent;
+  const mail = sent.type === 'MemberMessage' ? openUpgradedMail(turn, sent) : sent;
   if (mail !== undefined) mailReceived(turn, from, mail);
 }
 

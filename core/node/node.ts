@@ -21,9 +21,7 @@ import {
   type ThreadedNodeOptions,
 } from '../settings/options.js';
 import { recoverUpgrade } from '../actors/membership/upgrade.js';
-import { firstVersionOptions } from '../actors/previous-release.js';
 import { uniqueId } from '../actors/unique-id.js';
-import { FIRST_CLUSTER_VERSION, versionInUse, type Upgrade } from '../versions/cluster-version.js';
 import type { Stored } from '../messages/disk.js';
 import { nextDeadline, restartRaft } from '../raft/state.js';
 import { close } from './close.js';
@@ -53,25 +51,9 @@ export function createNode(given: ThreadedNodeOptions): NodeMachine {
   const options = inFixedOrder(withDefaultTuning(given));
   const problems = checkNodeOptions(options);
   assert(problems.length === 0, () => `node options: ${problems.join('; ')}`);
-  const current = options.checksIdentity === true ? withIdentity(options) : withoutIdentity(options);
-  const machine =
-    options.clusterVersion === FIRST_CLUSTER_VERSION ? untilUpgraded(options, current) : current;
+  const machine = options.checksIdentity === true ? withIdentity(options) : withoutIdentity(options);
   if (options.savesTurns !== true) return machine;
   return { ...machine, mayWait: (state, event) => mayWait(options, state, event) };
-}
-
-/**
- * A machine that behaves like the first release while the node is at the first cluster version, and like `current` after the
- * upgrade is finalized.
- */
-function untilUpgraded(options: FullNodeOptions, current: NodeMachine): NodeMachine {
-  const first = withoutIdentity(inFixedOrder(firstVersionOptions(options)));
-  const machineOf = (upgrade: Upgrade | undefined): NodeMachine =>
-    upgrade !== undefined && versionInUse({ upgrade }) === FIRST_CLUSTER_VERSION ? first : current;
-  return {
-    start: (boot) => machineOf(recoverUpgrade(options, boot.stored)).start(boot),
-    step: (state, turn) => machineOf(state.membership.upgrade).step(state, turn),
-  };
 }
 
 function withoutIdentity(options: FullNodeOptions): NodeMachine {

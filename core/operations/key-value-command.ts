@@ -181,10 +181,7 @@ export interface ScanOperation {
    * of a key at that time is no longer known, the page is refused instead of ending early.
    */
   readonly isOwnTime?: true;
-  /**
-   * Deleted and expired keys count towards the limit of examined keys, as in release 0.1.0. A node sets this until the upgrade is
-   * finalized.
-   */
+  /** Only in log entries of release 0.1.0: deleted and expired keys count towards the limit of examined keys. */
   readonly countsDead?: true;
   /** Bounds within the prefix; absent for none. */
   readonly from?: KeyBound;

@@ -68,7 +68,7 @@ export interface Separated {
   /** Encodes older records of the retry table (`retry-blocks.ts`). If absent, they stay objects. */
   readonly retryCodec?: RetryCodec;
   /** Revisions are archived and trimmed by the rules of release 0.1.0, whatever `hotRevisions` says. */
-  readonly isPreviousRelease?: boolean;
+  readonly isOfFirstVersion?: boolean;
 }
 
 export const NOTHING_SEPARATED: Separated = { separateFrom: Number.POSITIVE_INFINITY };

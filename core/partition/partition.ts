@@ -212,7 +212,7 @@ function changeOf(
         ? executeNamed(contents, applying, entry.operations[0] as Named)
         : applyJoined(contents, retries, applying, entry.operations);
     case 'Trim':
-      return ofUpkeep(applying, trimArchive(contents, entry.trim, apart.isPreviousRelease));
+      return ofUpkeep(applying, trimArchive(contents, entry.trim, apart.isOfFirstVersion));
     case 'Reclaim': {
       const { contents: after, pages: removed, values, freedBytes } = reclaim(contents, entry.reclaim);
       return ofUpkeep(applying, { contents: after, pages: { written: [], removed, values, freedBytes } });

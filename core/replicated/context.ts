@@ -115,7 +115,7 @@ export function openContext(
       type: 'Call',
       id: nextCallId(asked.agenda),
       to,
-      key: namedKey(effect, input, true) ?? `${keyPrefix}-${asked.agenda.asked}`,
+      key: namedKey(effect, input) ?? `${keyPrefix}-${asked.agenda.asked}`,
       input: encode(input, `the input of "${to}"`),
       version,
       ...(command && { command }),

@@ -34,9 +34,9 @@ export interface RunEvent {
 export function start({ code, run, context, host }: Handling, input: unknown, origin?: string): void {
   Object.assign(run, { input, version: code.version, startedAt: context.now, steps: {} });
   if (host.serial > 0) run.serial = host.serial;
-  if (host.hasRows) run.status = 'running';
-  if (host.rules.recordsInputs) run.rules = host.rules.derivesKeys ? 3 : 2;
-  if (host.rules.readsInputsLate && code.readInputs === 'whenBegun') run.readsLate = true;
+  run.status = 'running';
+  run.rules = 3;
+  if (code.readInputs === 'whenBegun') run.readsLate = true;
   else delete run.readsLate;
   if (origin !== undefined) run.origin = origin;
   if (context.caller !== undefined) run.caller ??= context.caller;
@@ -75,13 +75,13 @@ export function goOn(handling: Handling, event?: RunEvent, throws: boolean = fal
     rethrowAssertion(error);
     // The code once got through the recorded steps without an error. If it throws among them now, the code has changed.
     const hasSteps = host.journal.length > 0 || Object.keys(run.steps ?? {}).length > 0;
-    if (error instanceof WrongCode || throws || !host.hasRows) throw error;
+    if (error instanceof WrongCode || throws) throw error;
     if (hasSteps)
       throw new WrongCode(`the code throws before the newest step: ${textOf(error)}`, { cause: error });
     return fail(handling, error);
   }
   // The code fits again, so the timers that failed need not wait for the end of their back-off.
-  if (host.hasRows && host.hasFailedTimer(handling.context.now)) host.retryStuck(handling.context.now);
+  if (host.hasFailedTimer(handling.context.now)) host.retryStuck(handling.context.now);
   goOnFrom(handling, replay, event, throws);
 }
 
@@ -114,7 +114,7 @@ export function goOnFrom(
   } catch (error) {
     rethrowAssertion(error);
     stopSpared(handling, replay);
-    if (throws || !host.hasRows) throw error;
+    if (throws) throw error;
     return fail(handling, error);
   }
   watchCleanUp(handling, replay);
@@ -141,12 +141,12 @@ function giveUpOrThrow(
   { thrown }: Failure,
   isUnwound: boolean,
 ): void {
-  const { run, host } = handling;
+  const { run } = handling;
   if (isUnwound && run.isGivenUp && branches.main?.cancellation === 'due') {
     run.error = storedReason(`${run.error} (the code has thrown: ${textOf(thrown)})`);
     return endWithoutCleanUp(handling);
   }
-  if (isUnwound && host.rules.unwindsBranches) run.isUnwound = true;
+  if (isUnwound) run.isUnwound = true;
   throw thrown;
 }
 
@@ -183,15 +183,7 @@ function give(handling: Handling, replay: Replay, { place, end: ended, isEcho }:
   const last = withCause(handling, ended);
   const isAbandoned =
     isChild && step.stoppedBy === 'error' && !last.isRepeatable && !(last.value as Result<unknown>).ok;
-  giveEnd(
-    replay,
-    place,
-    recordEnd(
-      handling,
-      place,
-      isAbandoned && handling.host.rules.sparesChildren ? { ...last, isAbandoned } : last,
-    ),
-  );
+  giveEnd(replay, place, recordEnd(handling, place, isAbandoned ? { ...last, isAbandoned } : last));
 }
 
 /**
@@ -221,7 +213,6 @@ function continueAsNew(handling: Handling, input: unknown): void {
   run.continued = (run.continued ?? 0) + 1;
   // Setting a timer gives the new run a new serial number.
   goOnLater(handling, 0);
-  const hasOrigin = host.rules.recordsOrigins || run.origin !== undefined;
-  start(handling, input, hasOrigin ? originOfNextRun(handling.key, run) : undefined);
+  start(handling, input, originOfNextRun(handling.key, run));
   run.serial = host.serial + 1;
 }

@@ -33,15 +33,13 @@ export interface Acceptance {
 const STEPS_IN_REPLY = 20;
 export const MAX_CANCELS: number = 100;
 export const MAX_ACCEPTED: number = 1_000;
-const FINALIZE = 'a finalized upgrade: run `wavetank upgrade finalize`';
 const FITS = 'every recorded step has the input that the deployed code gives it';
 const IS_DONE = 'the run is done';
 const IS_CANCELLED = 'the run is cancelled';
 
 export function control(handling: Handling, message: WorkflowControl): void {
-  const { run, host } = handling;
+  const { run } = handling;
   const status = statusOf(run);
-  if (!host.hasRows) throw new Error(`this needs ${FINALIZE}`);
   if (status === undefined) return refuse(handling, 'there is no run with this id');
   if ('resume' in message) {
     if (status !== 'failed')
@@ -132,8 +130,7 @@ function waitForLoser(handling: Handling): string {
 }
 
 function cancelAgain(handling: Handling, reason: string): void {
-  const { run, host } = handling;
-  if (!host.rules.cancelsAgain) return refuse(handling, `\`again\` needs ${FINALIZE}`);
+  const { run } = handling;
   if ((run.cancels ?? 1) >= MAX_CANCELS)
     return refuse(handling, `the run was cancelled ${MAX_CANCELS} times, and goes on: terminate it`);
   if (run.lingering !== undefined && replayOf(handling).branches.outcome === 'cancelled')
@@ -168,8 +165,6 @@ function cancelFailed(handling: Handling, reason: string): void {
     return cannot(
       `it has failed after its cancellation, and its code still throws: ${textOf(failure.thrown)}`,
     );
-  if (broken.length > 0 && !host.rules.unwindsBranches)
-    return cannot(`the clean-up of its branches needs ${FINALIZE}`);
   if (typeof outcome === 'object' && 'output' in outcome && !run.isUnwound && mayHaveBroken(replay))
     return cannot('the deployed code takes it to its end, so nothing is left to cancel: resume it');
   if (typeof outcome === 'object') return giveUp(handling, reason);
@@ -195,7 +190,6 @@ function mayHaveBroken({ branches, reached }: Replay): boolean {
  */
 function accept(handling: Handling, which: string): void {
   const { run, host } = handling;
-  if (!host.rules.recordsInputs) return refuse(handling, `\`accept\` needs ${FINALIZE}`);
   let replay: Replay;
   try {
     replay = replayOf(handling);

@@ -17,8 +17,8 @@ export const MAX_SEARCHES = 16;
 export const LONGEST_CYCLE = 100;
 
 export function searchCycle(handling: Handling, parents: readonly Parent[]): void {
-  const { key, run, context, host } = handling;
-  if (!host.rules.findsCycles || (run.children === undefined && run.rules !== undefined)) return;
+  const { key, run, context } = handling;
+  if (run.children === undefined && run.rules !== undefined) return;
   passOn(handling, parents, { from: key, search: quickDigest([key, context.now, parents]), length: 0 });
 }
 

@@ -18,7 +18,7 @@ export const LONG_JOURNAL_ROWS: number = 32;
 export function goOnAfterFailure(handling: Handling): void {
   const { run, host } = handling;
   const replay = replayOf(handling);
-  const failed = host.rules.asksFailedChildren && !run.isCancelling ? [...replay.failedChildren] : [];
+  const failed = run.isCancelling ? [] : [...replay.failedChildren];
   const last = failed.filter(([place, { branch }]) => isLastStep(place, branch));
   if (last.length === 0) return goOn(handling, undefined, true, replay);
   const orders = last.map(([place, { order }]): [string, number] => [place, order]);

@@ -13,9 +13,9 @@ export const HELD_UNTIL_STUCK_MS: number = 10_000;
 const CHECK_EVERY_MS = 86_400_000;
 
 /** Starts or stops the watch, after the run has taken its steps. */
-export function watchCleanUp({ run, context, host }: Handling, replay: Replay): void {
+export function watchCleanUp({ run, context }: Handling, replay: Replay): void {
   const child = awaitedChild(run, replay);
-  if (!host.rules.watchesCleanUps || child === run.heldBy) return;
+  if (child === run.heldBy) return;
   if (child === undefined) {
     delete run.heldBy;
     return context.cancel(TIMER);

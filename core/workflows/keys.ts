@@ -60,8 +60,8 @@ export function originOfNextRun(key: string, earlier: Run): string {
   return originOf(['next', key, identityOf(earlier)], hasRequests(earlier));
 }
 
-export function originOfMessage(sentAs: readonly [from: string, id: string], byRequest: boolean): string {
-  return originOf(['message', ...sentAs], byRequest);
+export function originOfMessage(sentAs: readonly [from: string, id: string]): string {
+  return originOf(['message', ...sentAs], true);
 }
 
 function originOf(parts: readonly string[], byRequest: boolean): string {

@@ -2,8 +2,7 @@
  * The stored state of a workflow run. The newest steps are in the state itself. When they are many or large, they move into a row
  * of the run's journal, a key of its own.
  *
- * A step that began in an earlier row is recorded again when it ends. Release 0.2.0 has no journals, and can continue a run that
- * has none.
+ * A step that began in an earlier row is recorded again when it ends.
  */
 
 import { dataCodec, decodeOrThrow } from '../data/codec.js';

@@ -97,12 +97,7 @@ function childEnded(handling: Handling, { step, result, isEcho }: ChildEnded): v
   try {
     stepEnded(handling, step, result, isEcho);
   } catch (error) {
-    if (
-      !(error instanceof WrongCode) ||
-      !handling.host.rules.recordsInputs ||
-      (isEcho === true && !hasLingered)
-    )
-      throw error;
+    if (!(error instanceof WrongCode) || (isEcho === true && !hasLingered)) throw error;
     if (!hasLingered) recordWithoutCode(handling, step, result);
     awaitOtherCode(handling, error);
   }
@@ -111,13 +106,8 @@ function childEnded(handling: Handling, { step, result, isEcho }: ChildEnded): v
 function startOnce(handling: Handling, { start: input, origin }: Start): void {
   const { run, host } = handling;
   if (statusOf(run) === undefined) {
-    const isSent = host.rules.recordsOrigins && host.sentAs !== undefined;
-    start(
-      handling,
-      input,
-      isSent ? (origin ?? originOfMessage(host.sentAs, host.rules.derivesKeys)) : undefined,
-    );
-    if (host.rules.recordsOrigins && origin === undefined) run.isIndependent = true;
+    start(handling, input, host.sentAs && (origin ?? originOfMessage(host.sentAs)));
+    if (origin === undefined) run.isIndependent = true;
     // If the code throws at once and the sender waits for the answer, the message fails: the sender gets the error, and the id
     // stays unused.
     return goOn(handling, undefined, host.isAnswered);
@@ -128,7 +118,7 @@ function startOnce(handling: Handling, { start: input, origin }: Start): void {
 function startChild(handling: Handling, message: Extract<ToChild, { readonly type: 'StartChild' }>): void {
   const { code, run, context } = handling;
   const { input, parent, origin } = message;
-  if (parent.key === handling.key && handling.host.rules.tracksChildren) {
+  if (parent.key === handling.key) {
     const error = `the run ${code.name}/${context.id} cannot be its own child: give the child another id, or use \`continueAsNew\``;
     return answer(handling, parent, { result: { ok: false, error, isOutcomeUnknown: false } });
   }
@@ -159,7 +149,7 @@ function cancelChild(handling: Handling, message: Extract<ToChild, { readonly ty
   }
   handling.cancelledBy = begunBy;
   handling.hasLost = message.hasLost === true;
-  const isOwned = !handling.host.rules.sparesChildren || !isIndependent(handling.run);
+  const isOwned = !isIndependent(handling.run);
   if (parents.length === 1 && isOwned) return control(handling, { cancel: CANCELLED_BY_PARENT, again });
   removeParent(handling, parent);
   answer(handling, parent, { result: isOwned ? SHARED_CHILD : INDEPENDENT_CHILD });
@@ -201,7 +191,7 @@ function receiveSignal(handling: Handling, signal: unknown): void {
   try {
     if (status === 'running') goOn(handling);
   } catch (error) {
-    if (!(error instanceof WrongCode) || !handling.host.hasRows) throw error;
+    if (!(error instanceof WrongCode)) throw error;
     awaitOtherCode(handling, error);
   }
 }

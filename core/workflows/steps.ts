@@ -47,8 +47,6 @@ export interface Handling {
   hasLost?: boolean;
 }
 
-/** In place of `stepsAtOnce`, until the upgrade from release 0.3.0 is finalized. */
-const STEPS_WITHOUT_INPUTS = 512;
 const MAX_STEPS = 100_000;
 export const MAX_JOURNAL_BYTES: number = 64 << 20;
 /** A larger result moves the steps from the run's state into its journal. */
@@ -84,7 +82,7 @@ export function takeSteps(handling: Handling, replay: Replay): { readonly input:
   );
   delete run.hasUnseenEnds;
   let mayBegin = testToBegin(run, replay);
-  const most = host.rules.recordsInputs ? host.limits.stepsAtOnce : STEPS_WITHOUT_INPUTS;
+  const most = host.limits.stepsAtOnce;
   for (let begun = 0, bytes = 0; ; begun += 1) {
     for (const step of replay.interrupted.splice(0))
       if (maySpare(handling, step)) replay.spared.push(step);
@@ -107,27 +105,21 @@ export function takeSteps(handling: Handling, replay: Replay): { readonly input:
         throw new Error('continueAsNew cannot be inside `all`, `race` or `uncancellable`');
       return step.wanted;
     }
-    if (host.hasRows && (begun >= most || bytes >= host.limits.stepBytesAtOnce || !host.hasOutboxSpace())) {
+    if (begun >= most || bytes >= host.limits.stepBytesAtOnce || !host.hasOutboxSpace()) {
       // A signal does not need capacity in the outbox.
       if (begun < most && giveSignal(handling, replay)) continue;
       goOnLater(handling, host.hasOutboxSpace() ? 0 : FULL_OUTBOX_MS);
       return undefined;
     }
     begin(handling, replay, step);
-    if (host.rules.recordsInputs) bytes += inputOf(step).size;
+    bytes += inputOf(step).size;
   }
 }
 
 /** A run with a parent spares no child: the parent learns of the failure, and its clean-up must not overtake that child. */
-function maySpare({ run, host }: Handling, { wanted, stoppedBy }: OpenStep): boolean {
+function maySpare({ run }: Handling, { wanted, stoppedBy }: OpenStep): boolean {
   const isAwaited = (run.parents?.length ?? 0) > 0;
-  return (
-    host.rules.sparesChildren &&
-    wanted.step === 'child' &&
-    stoppedBy === 'error' &&
-    !run.isCancelling &&
-    !isAwaited
-  );
+  return wanted.step === 'child' && stoppedBy === 'error' && !run.isCancelling && !isAwaited;
 }
 
 export function stopSpared(handling: Handling, { spared }: Replay): void {
@@ -147,7 +139,7 @@ export function goOnLater({ context }: Handling, ms: number): void {
 }
 
 function begin(handling: Handling, replay: Replay, step: OpenStep): void {
-  const { run, context, host } = handling;
+  const { run, context } = handling;
   const { place, wanted, startedAt = context.now } = step;
   assertOfRun(!step.isBegun, () => `step ${place} of ${replay.path} begins while it is under way`);
   const factor = run.isCancelling ? CLEAN_UP_FACTOR : 1;
@@ -157,10 +149,9 @@ function begin(handling: Handling, replay: Replay, step: OpenStep): void {
     );
   if ('input' in wanted) checkInput(handling, place, wanted);
   perform(handling, replay, step);
-  const measured = host.rules.recordsInputs ? inputOf(step) : undefined;
-  if ((measured?.size ?? 0) > LARGE_INPUT) handling.isLarge = true;
-  const fingerprint =
-    (host.rules.ignoresStackFrames ? measured?.frameless : undefined) ?? measured?.fingerprint;
+  const measured = inputOf(step);
+  if (measured.size > LARGE_INPUT) handling.isLarge = true;
+  const fingerprint = measured.frameless ?? measured.fingerprint;
   const { request, key } = step;
   (run.steps ??= {})[place] = {
     what: describeStep(wanted),
@@ -197,14 +188,13 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
   switch (wanted.step) {
     case 'call': {
       const then = { type: 'Result', step: place } as const;
-      if (!isEffect(wanted.to) || !host.hasRows) {
+      if (!isEffect(wanted.to)) {
         // A run that a call starts gets its idempotency keys like a child.
-        const isChild = host.rules.recordsOrigins && isStart(wanted);
-        const input = isChild ? { ...(wanted.input as object), origin: originOfRun() } : wanted.input;
+        const input = isStart(wanted) ? { ...(wanted.input as object), origin: originOfRun() } : wanted.input;
         return context.call(wanted.to, input, then);
       }
       // These may throw, so they come before the call.
-      const named = namedKeyOf(handling, step, wanted.to, wanted.input);
+      const named = namedKeyOf(step, wanted.to, wanted.input);
       const identity = identityOf(wanted);
       const effect: Effect = { ...wanted.to, idempotencyKey: 'perCall' };
       context.call(effect, wanted.input, then);
@@ -215,10 +205,10 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
     case 'child': {
       if (!isRun(wanted.to)) throw new Error('child takes a workflow with an id: `shipment.of(id)`');
       const parent = { key, run: nameOfRun(run), step: place };
-      const origin = host.rules.recordsOrigins && { origin: originOfRun() };
+      const origin = originOfRun();
       const again = run.askedAgain?.[place] !== undefined && { isAskedAgain: true };
-      context.send(wanted.to, { type: 'StartChild', input: wanted.input, parent, ...origin, ...again });
-      if (host.rules.tracksChildren && Object.keys((run.children ??= {})).length < MAX_KNOWN_CHILDREN)
+      context.send(wanted.to, { type: 'StartChild', input: wanted.input, parent, origin, ...again });
+      if (Object.keys((run.children ??= {})).length < MAX_KNOWN_CHILDREN)
         run.children[place] = entityKey(wanted.to.entity.name, wanted.to.id);
       return;
     }
@@ -243,9 +233,9 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
 }
 
 /** A step that begins again keeps its first key, named or not, whatever code is deployed by now. */
-function namedKeyOf({ host }: Handling, step: OpenStep, effect: Effect, input: unknown): string | undefined {
+function namedKeyOf(step: OpenStep, effect: Effect, input: unknown): string | undefined {
   if (step.startedAt === undefined && namesItsKey(effect))
-    step.key ??= namedKey(effect, keptInput(input).input, host.rules.hasNamedKeys);
+    step.key ??= namedKey(effect, keptInput(input).input);
   return step.key;
 }
 
@@ -286,10 +276,9 @@ function stop(
   awaitsResult: boolean,
 ): void {
   const { place, wanted, stoppedBy } = step;
-  const hasLost = host.rules.abortsLosersOfRaces && (stoppedBy === 'race' || hasRunLost === true);
+  const hasLost = stoppedBy === 'race' || hasRunLost === true;
   if (wanted.step === 'call') return host.stopCall({ type: 'Result', step: place }, awaitsResult, hasLost);
   if (wanted.step !== 'child') return context.cancel(place);
-  if (!host.rules.tracksChildren) return context.send(wanted.to, { cancel: CANCELLED_BY_PARENT });
   const parent = { key, run: nameOfRun(run), step: place };
   context.send(wanted.to, {
     type: 'CancelChild',
@@ -347,7 +336,8 @@ export function recordEnd(handling: Handling, place: string, end: Recorded): Rec
 /** Moves the steps of the state into a row of the journal, if they are many or large. */
 export function archiveSteps({ run, host, isLarge }: Handling, replay: Replay | undefined): void {
   const { steps = {} } = run;
-  if (!host.hasRows || (!isLarge && Object.keys(steps).length <= host.limits.stepsInState)) return;
+  if (host.append === undefined || (!isLarge && Object.keys(steps).length <= host.limits.stepsInState))
+    return;
   const row = dataCodec().encode(steps);
   host.append(row);
   run.journalBytes = (run.journalBytes ?? 0) + row.length;

@@ -9,7 +9,7 @@ import {
   type ReplayRows,
   type WorkflowHost,
 } from '../entities/workflow-host.js';
-import { NO_RUN_RULES } from '../entities/run-rules.js';
+import { RUN_LIMITS } from '../entities/run-limits.js';
 import type { Arbitrary } from '../machine/arbitrary.js';
 import type { Access, Caller } from '../machine/caller.js';
 import {
@@ -23,9 +23,7 @@ import {
 import {
   DEFAULT_MAX_BYTES,
   defineEntity,
-  entityNamed,
   OF_ENTITY_SYSTEM,
-  type AnyEntity,
   type Entity,
   type EntityDefinition,
 } from '../machine/entity.js';
@@ -33,7 +31,7 @@ import { REQUIRED, type Known } from '../machine/known-options.js';
 import { OF_THIS_RELEASE } from '../machine/release.js';
 import { problemWithSchema, validate, type Checked, type Schema } from '../machine/standard-schema.js';
 import { FUNCTION, NUMBER, oneOf, TEXT } from '../machine/value-checks.js';
-import { entityKey, parseEntityKey, type AskEntityOperation } from '../operations/entity-command.js';
+import { entityKey } from '../operations/entity-command.js';
 import type { WorkflowControl } from './control.js';
 import type { Flow, FlowStep } from './flow.js';
 import { replayedRows, type WorkflowCode } from './replay.js';
@@ -243,18 +241,30 @@ function handlingOf(
 }
 
 /** For a unit test that calls `receive` with a context of its own. All steps then stay in the state. */
-const BY_HAND = {
-  hasRows: false,
-  rules: NO_RUN_RULES,
+const BY_HAND: WorkflowHost = {
+  limits: RUN_LIMITS,
+  isOfStoppedCall: false,
+  sentAs: undefined,
   isAnswered: true,
   serial: 0,
   journal: [],
-  recall: () => undefined,
-  remember: () => undefined,
-  stopCall: () => undefined,
-  stopAll: () => undefined,
-  warn: () => undefined,
-} as Partial<WorkflowHost> as WorkflowHost;
+  hasOutboxSpace: () => true,
+  hasFailedTimer: () => false,
+  recall: nothing,
+  remember: nothing,
+  clearJournal: nothing,
+  setKeyOfCall: nothing,
+  stopCall: nothing,
+  stopAll: nothing,
+  retryStuck: nothing,
+  markStuck: nothing,
+  sendTo: nothing,
+  warn: nothing,
+  log: nothing,
+  failed: nothing,
+};
+
+function nothing(): undefined {}
 
 function problemWithWorkflow<In, Out, Signal, Event>(
   definition: WorkflowDefinition<In, Out, Signal, Event>,
@@ -268,20 +278,6 @@ function problemWithWorkflow<In, Out, Signal, Event>(
   if (!Number.isSafeInteger(keepMs) || keepMs < 0)
     return `keepMs must be a whole number of 0 or more, but is ${keepMs}`;
   return undefined;
-}
-
-/**
- * Whether the operation is a message to a workflow with one of these fields. A leader on a release that does not know the field
- * would answer it, but do nothing.
- */
-export function hasFieldOfRun(
-  types: readonly AnyEntity[] | undefined,
-  { key, message }: AskEntityOperation,
-  fields: readonly string[],
-): boolean {
-  if (entityNamed(types, parseEntityKey(key).name)?.isWorkflow !== true) return false;
-  const decoded = dataCodec().decode(message);
-  return decoded.ok && fields.some((field) => Object.hasOwn(decoded.value ?? {}, field));
 }
 
 const TAKES =

@@ -18,7 +18,6 @@ import { mapVersion } from '../../core/placement/partition-map.js';
 import { memberOfNode, rosterOfNodes, rosterVoters } from '../../core/placement/roster.js';
 import type { NodeOptions } from '../../core/settings/options.js';
 import type { TransactionAnswer } from '../../core/transactions/calls.js';
-import { hasFeature } from '../../core/versions/cluster-version.js';
 import { describeHeap } from '../host/heap-watch.js';
 import { HostStopped } from '../host/host.js';
 import type { HealthStatus, LocalRole, ServerStatus } from '../protocol/server-status.js';
@@ -229,10 +228,7 @@ export function createNodeService(
       const notReady = whyNotReady();
       const around = surroundings();
       const lacking = host === undefined ? [] : lackingOn(host);
-      const damage =
-        host?.damage === undefined
-          ? ''
-          : describeDamage(host.damage(), hasFeature(host.state().membership, 'repair'));
+      const damage = host?.damage === undefined ? '' : describeDamage(host.damage());
       const heap = host?.heap?.();
       const warnings = [
         ...(around.warnings ?? []),

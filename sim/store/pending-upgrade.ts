@@ -6,7 +6,7 @@
 import { nodeId } from '../../core/machine/units.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
 import { mailed } from '../../core/node/member-mail.js';
-import { CLUSTER_VERSION, isUpgradePending, versionInUse } from '../../core/versions/cluster-version.js';
+import { PREVIOUS_VERSION, isUpgradePending, versionInUse } from '../../core/versions/cluster-version.js';
 import type { RunContext } from '../system/system.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import { ask } from '../world/client-link.js';
@@ -27,7 +27,7 @@ export function withPendingUpgrade(scenario: KeyValueScenario): KeyValueScenario
   const isChosen = !hasFeature(seed, 'clusterVersion');
   if (!isChosen || !settings.node.meta || settings.entities === true) return scenario;
   const finalizeAtMs = drawBelow(streamOf(seed, 'fault', 'finalize'), calm.atMs, 0);
-  return { ...scenario, settings: { ...settings, upgrade: { from: CLUSTER_VERSION - 1, finalizeAtMs } } };
+  return { ...scenario, settings: { ...settings, upgrade: { from: PREVIOUS_VERSION, finalizeAtMs } } };
 }
 
 export function finalizingUpgrade(

@@ -42,7 +42,7 @@ test('revisions are archived and trimmed as the first release does it', async ()
     separateFrom: Infinity,
     encodeVersions,
     hotRevisions: 1,
-    isPreviousRelease: true,
+    isOfFirstVersion: true,
   };
   // The history of the key gets full by bytes, with a small value as the last one. Then it gets full by number.
   const large = Math.floor(MAX_HISTORY_BYTES / 3) - 2_000;

@@ -23,7 +23,6 @@ import { blockReference, isBlock } from '../../partition/mvcc/block-pages.js';
 import { isLeafPage, PAGED_MAPS } from '../../partition/paging/paged-maps.js';
 import type { PartitionState } from '../../partition/partition.js';
 import { membersOf } from '../../raft/configuration.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { isRecordOf } from '../../wire/records/history-records.js';
 import { sealOf } from '../../wire/records/version-blocks.js';
 import { damageOf } from '../damage.js';
@@ -148,7 +147,6 @@ export function recordChecked(
     noteFreed(own, group, 0);
     if (view.partition.applied > (view.raft.snapshot?.index ?? 0)) checkpointNow(turn, own, group);
   }
-  if (!isEnabled(turn, 'repair')) return;
   for (const peer of membersOf(view.raft.config))
     if (peer !== view.raft.self) sendAtOnce(turn, peer, repairMessage(ask));
 }

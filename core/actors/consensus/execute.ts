@@ -35,7 +35,6 @@ import { awaitPages, takeReadyWork } from './page-faults.js';
 import { fenced } from '../../partition/ranges/fence.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { isRead } from '../../operations/operation-table.js';
 import { withoutPutOff } from '../../operations/joined-writes.js';
 import { tooOld } from '../../partition/partition.js';
@@ -43,8 +42,7 @@ import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { entriesKept } from '../../partition/retry-table.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
-export function submit(turn: Turn, own: Consensus, given: Execution<Work>): void {
-  const execution = withRulesInUse(turn, given);
+export function submit(turn: Turn, own: Consensus, execution: Execution<Work>): void {
   const { group, operation } = execution;
   const mode = modeOf(operation);
   if (isRead(operation) && mode === 'stale') {
@@ -90,18 +88,6 @@ function isAlone(execution: Execution<Work>): execution is Execution {
 export function expireKeysFirst(turn: Turn, { before, raft }: OpenGroup): void {
   if (isAnyDue(before.keyValues?.leases ?? NO_LEASES, turn.now.monotonic))
     send(turn, { to: 'key-values', type: 'CatchUp', group: raft.group });
-}
-
-/**
- * Makes a scan count dead entries towards its limit, as the previous release does, until the cluster is upgraded. The first
- * release does not know `inRange` either. A scan may get into the log, and every replica must end it at the same key.
- */
-function withRulesInUse(turn: Turn, execution: Execution<Work>): Execution<Work> {
-  const { operation } = execution;
-  if (operation.type !== 'Scan' || isEnabled(turn, 'deadEntries')) return execution;
-  const { inRange, ...scan } = operation;
-  const isKnown = inRange === true && isEnabled(turn, 'partitionMap');
-  return { ...execution, operation: { ...scan, ...(isKnown && { inRange }), countsDead: true } };
 }
 
 /** If the operation needs keys that are on the disk, queues it until they are loaded, and returns true. */

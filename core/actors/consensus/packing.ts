@@ -11,7 +11,6 @@ import { buggify } from '../../machine/bend.js';
 import type { Contents } from '../../partition/contents.js';
 import { afterPagesOf } from '../../partition/mvcc/archived-revisions.js';
 import { PAST } from '../../partition/paging/paged-maps.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { earliestLoose, packLeaves } from '../../wire/records/leaf-packing.js';
 import { STORED_HISTORY, STORED_MAPS } from '../../wire/records/stored-maps.js';
 import type { Turn } from '../turn.js';
@@ -61,10 +60,8 @@ export function packIfDue(turn: Turn, own: Consensus): void {
 /** Evicts the changed leaves of history that are finished, and packs the other changed ones. Returns the memory that they took. */
 function packHistory(turn: Turn, own: Consensus, opened: OpenGroup, bytes: number): number {
   const { root } = PAST.of(opened.partition);
-  // During an upgrade, a peer may be unable to read pages.
-  const mayEvict = isEnabled(turn, 'deadEntries');
   const isFinished = (leaf: TreeNode<unknown>): boolean =>
-    mayEvict && leafFor(root, afterPagesOf(smallestKey(leaf))) !== leaf;
+    leafFor(root, afterPagesOf(smallestKey(leaf))) !== leaf;
   const evicted = pageOut(turn, own, opened, {
     usedBy: pinnedFrom(opened) - 1,
     bytes,

@@ -13,13 +13,7 @@ import { present } from '../../machine/assert.js';
 import { NOTHING } from '../../machine/refusals.js';
 import type { GroupId, LogIndex } from '../../machine/units.js';
 import { META_GROUP } from '../../placement/roster.js';
-import {
-  beganAtFirstVersion,
-  FIRST_CLUSTER_VERSION,
-  hasFeature,
-  isEnabled,
-  versionInUse,
-} from '../../versions/cluster-version.js';
+import { beganAtFirstVersion, isEnabled } from '../../versions/cluster-version.js';
 import { sameAddress, type Execution, type ReplyAddress } from '../../messages/execution.js';
 import type { ForwardResult, TryAgain } from '../../messages/node-message.js';
 import {
@@ -176,11 +170,10 @@ export function proposeTick(turn: Turn, opened: OpenGroup): void {
 function payloadOf(turn: Turn, opened: OpenGroup, given: Command, extend: boolean): Uint8Array {
   const { state } = turn.published.membership;
   const command = withBlockSize(turn, opened, withToldExpiries(turn, given));
-  const isUpgraded = beganAtFirstVersion(state) && versionInUse(state) > FIRST_CLUSTER_VERSION;
-  const keepsExpiry = extend && hasFeature(state, 'expiryHistory');
-  const stampsExtension = extend && hasFeature(state, 'validatedExpiry');
-  const marked = keepsExpiry
-    ? withFields(command, stampsExtension ? { keepsExpiry, stampsExtension } : { keepsExpiry })
+  const isUpgraded = beganAtFirstVersion(state);
+  const stamps = isEnabled(turn, 'validatedExpiry');
+  const marked = extend
+    ? withFields(command, stamps ? { keepsExpiry: true, stampsExtension: true } : { keepsExpiry: true })
     : command;
   return encodeCommand(isUpgraded ? { ...marked, isUpgraded } : marked);
 }
@@ -194,8 +187,7 @@ function withToldExpiries(turn: Turn, command: Command): Command {
 function withBlockSize(turn: Turn, { raft, partition }: OpenGroup, command: Command): Command {
   const { versionsPerBlock } = turn.options;
   if (versionsPerBlock === 0 || versionsPerBlock === partition.blocks?.size) return command;
-  const mayUseBlocks = raft.group !== META_GROUP && isEnabled(turn, 'versionBlocks');
-  return mayUseBlocks ? { ...command, versionsPerBlock } : command;
+  return raft.group === META_GROUP ? command : { ...command, versionsPerBlock };
 }
 
 function joinWaiters(opened: OpenGroup, index: LogIndex, operation: Work, replyTo: ReplyAddress): boolean {

@@ -17,7 +17,6 @@ import type { Snapshot } from '../../raft/messages.js';
 import { becomeFollower } from '../../raft/role.js';
 import { compact, type SnapshotPlace } from '../../raft/snapshot.js';
 import { AT_ONCE } from '../../raft/turn.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { isStateUnusable, needsCopy, sourceOfCopy } from '../damage.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
@@ -41,8 +40,7 @@ export function askForCopy(turn: Turn, opened: OpenGroup): void {
 
 export function sendCopyAsk(turn: Turn, { raft }: OpenGroup, to: NodeId): void {
   const { index, term } = raft.snapshot ?? { index: raft.log.baseIndex, term: COPY_TERM };
-  if (isEnabled(turn, 'repair'))
-    sendAtOnce(turn, to, repairMessage({ type: 'CopyAsk', group: raft.group, index, term }));
+  sendAtOnce(turn, to, repairMessage({ type: 'CopyAsk', group: raft.group, index, term }));
 }
 
 export function copyAsked(turn: Turn, opened: OpenGroup, from: NodeId, ask: CopyAsk): void {

@@ -7,7 +7,6 @@
 
 import { leadOf, readingOf, type Lead } from '../../leases/timing.js';
 import { logIndex, monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import type { Tick, Work } from '../../operations/command.js';
 import type { LeaseClock } from '../../partition/lease-clock.js';
 import { hasTimers } from '../../wire/records/entity-record.js';
@@ -91,7 +90,6 @@ function pauseOf(
     lead.timerAt ?? NEVER,
   );
   if (firstEnd === NEVER) return hasUselessMarks(opened, keys, locks) ? electionTimeoutMs : undefined;
-  if (!isEnabled(turn, 'leaseClock')) return undefined;
   const now = turn.now.monotonic;
   const endsSoon = Math.max(keys.leases.lastEnd, locks.leases.lastEnd) <= now + electionTimeoutMs;
   if (endsSoon && lead.timerAt === undefined) return undefined;

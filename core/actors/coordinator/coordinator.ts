@@ -12,8 +12,7 @@ import type { SessionCall } from '../../transactions/session-state.js';
 import { problemWithCall } from '../../transactions/validate-call.js';
 import { takeDue } from '../alarms.js';
 import { finishAll, FINISHING_ALARM } from '../finishing.js';
-import { whyLeaseMustWait } from '../long-leases.js';
-import { whyCallMustWait } from '../previous-release.js';
+import { whyConditionsMustWait } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { isMemberHere, rosterOf } from '../views.js';
 import { refuse } from './answers.js';
@@ -55,13 +54,11 @@ function requested(turn: Turn, own: Coordinator, token: number, call: StartTrans
     const answer = { family: 'session', code: SessionCode.mustRetry } as const;
     return send(turn, { to: 'identity', type: 'Refuse', token, answer });
   }
-  const tooEarly = whyCallMustWait(turn, call);
-  if (tooEarly !== undefined)
-    return refuse(turn, { type: 'Client', token }, SessionCode.invalidInput, tooEarly);
   if (call.type === 'StartTransaction') return start(turn, own, { token, call });
   const place: CallerPlace = { type: 'Client', token };
   const problem =
-    problemWithCall(call) ?? ('operation' in call ? whyLeaseMustWait(turn, call.operation) : undefined);
+    problemWithCall(call) ??
+    (call.type === 'OperateInTransaction' ? whyConditionsMustWait(turn, call.operation) : undefined);
   if (problem !== undefined) return refuse(turn, place, SessionCode.invalidInput, problem);
   const { node } = call.handle.id;
   if (node === turn.options.node) return called(turn, own, place, call);

@@ -15,7 +15,6 @@ import { parseEntityKey } from '../../operations/entity-command.js';
 import { describeOperation, refusal } from '../../operations/operation.js';
 import { revisionFloorOf } from '../../partition/dead/removed.js';
 import type { RetryRecord } from '../../partition/retry-table.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { encodeEntityRecord } from '../../wire/records/entity-record.js';
 import { divideRecord } from '../../wire/records/entity-rows.js';
 import { executed, overloaded } from '../answer.js';
@@ -52,7 +51,7 @@ export interface Job {
    */
   readonly earlier: RetryRecord | 'kept' | undefined;
   /** The prefix for the ids of the messages and calls that the handler sends. See `EntityInput`. */
-  readonly ids: string | undefined;
+  readonly ids: string;
   /** If set, the job only replays a workflow's journal up to this row, and the call stays in the queue. */
   readonly replays?: number;
 }
@@ -111,14 +110,13 @@ export function conclude(
 function propose(
   turn: Turn,
   own: Entities,
-  { place, call, ids }: Job,
+  { place, call }: Job,
   before: Head,
   { record, claim }: { readonly record: EntityRecord; readonly claim: Claim | undefined },
 ): void {
   const { calls, queue, writing } = activationOf(own, place);
   const changes = outboxChanges(before.record.outbox, record.outbox);
-  const hasRows = isEnabled(turn, 'entityRows');
-  const { stored, rows, layout } = divideRecord(place.key, before, record, changes, hasRows);
+  const { stored, rows, layout } = divideRecord(place.key, before, record, changes);
   const floor = revisionFloorOf(groupView(turn, place.group).partition, before.revision);
   const follows = floor > before.revision && before.exists ? before.revision : undefined;
   const head: Head = {
@@ -137,10 +135,10 @@ function propose(
     writing: writing + 1,
   });
   const write = writeOf(place, before, encodeEntityRecord(withDigestOf(call, following(follows, stored))));
-  const expiresMs = ids === undefined ? undefined : lifetimeOf(turn, stored);
+  const expiresMs = lifetimeOf(turn, stored);
   const failedAs = hasFailed(before.record, record) ? call.callId : undefined;
   const entity =
-    call.keepsReply && hasRows && failedAs === undefined
+    call.keepsReply && failedAs === undefined
       ? entityNamed(turn.options.entities?.types, parseEntityKey(place.key).name)
       : undefined;
   const all = entity === undefined ? rows : [...rows, keepReply(turn, place, entity, call, head)];

@@ -1,8 +1,6 @@
 /**
  * Finds the runs that ended before their workflow had `keepMs`. They have no timer, so the search for timers passes over them. New
  * code needs a restart, so each new leader searches once. It loads such a run, which gives it its timer (`workflows/expiry.ts`).
- *
- * The search waits while an upgrade is pending: earlier releases keep these runs, and going back could not restore them.
  */
 
 import { forEachLoaded } from '../../collections/paged-map.js';
@@ -11,7 +9,6 @@ import type { GroupId } from '../../machine/units.js';
 import { entityKey } from '../../operations/entity-command.js';
 import { isLive } from '../../partition/mvcc/key-history.js';
 import { sizeOf } from '../../partition/value-reference.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { hasTimers } from '../../wire/records/entity-record.js';
 import { codeOfWorkflow } from '../../workflows/workflow.js';
 import { send, type Turn } from '../turn.js';
@@ -20,7 +17,6 @@ import { ledPartition, type Entities } from './state.js';
 import { searchPauseMs, wakeAt } from './timers.js';
 
 const PAGES_AT_ONCE = 8;
-const UPGRADE_CHECK_MS = 30_000;
 
 /** Searches the next keys from `from` on, and schedules the rest of the search. */
 export function searchEndedRuns(turn: Turn, own: Entities, group: GroupId, from: string): void {
@@ -31,9 +27,6 @@ export function searchEndedRuns(turn: Turn, own: Entities, group: GroupId, from:
     .filter((each) => each > from || from.startsWith(each))
     .sort((a, b) => (a < b ? -1 : 1));
   if (prefix === undefined) return;
-  if (!isEnabled(turn, 'laterKeepMs'))
-    return void wakeAt(own, group, now.monotonic + UPGRADE_CHECK_MS, { type: 'EndedRuns', from });
-  const { beganPending = false } = ledPartition(own, group);
   const start = prefix > from ? prefix : from;
   const { raft, partition } = groupView(turn, group);
   const missing: Page[] = [];
@@ -47,7 +40,7 @@ export function searchEndedRuns(turn: Turn, own: Entities, group: GroupId, from:
       if (next !== undefined || !key.startsWith(prefix)) return false;
       if (seen === limits.timerSearchKeys || found === limits.wakeUpsPerTurn) next = key;
       seen += 1;
-      const mayLackExpiry = beganPending || !hasTimers(sizeOf(entry.value));
+      const mayLackExpiry = !hasTimers(sizeOf(entry.value));
       // A key with a time to live is that of a destroyed run.
       if (next === undefined && isLive(entry) && entry.expiresMs === 0 && mayLackExpiry) {
         found += 1;

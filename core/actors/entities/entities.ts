@@ -14,7 +14,6 @@ import { groupId, type GroupId, type Term } from '../../machine/units.js';
 import { sameAddress, type Execution, type ReplyAddress } from '../../messages/execution.js';
 import type { ToEntities } from '../../messages/to-entities.js';
 import { ENTITY_KEY_PREFIX, plainEnvelope, type Envelope } from '../../operations/entity-command.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { takeDue } from '../alarms.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyNotHosted } from '../hosted.js';
@@ -47,7 +46,6 @@ import { utf8Text } from '../../data/utf8.js';
 import { KeyValueCode } from '../../operations/command.js';
 import { refusal } from '../../operations/operation.js';
 import type { Answer } from '../../partition/contents.js';
-import { whyDisabled } from '../previous-release.js';
 import { IDLE_COURIER } from './courier-state.js';
 import { attemptFailed, deliveryAnswered, loserDue, outgoingDue, stopCourier, upkeepDue } from './courier.js';
 
@@ -108,7 +106,6 @@ function leadershipChanged(turn: Turn, own: Entities, group: GroupId, term: Term
     alarmAt: undefined,
     isSearched: false,
     unloaded: emptyOrderedMap(),
-    ...(!isEnabled(turn, 'laterKeepMs') && { beganPending: true }),
     epoch: undefined,
     courier: IDLE_COURIER,
   });
@@ -127,9 +124,7 @@ function execute(turn: Turn, own: Entities, execution: Execution): void {
   // If this node has no code for the entity, ask for a retry instead of failing for good. The node that accepted the request has
   // the code, so the next leader may have it too.
   const { message, envelope, sentDigest, caller, keepsReply, keyId } = operation;
-  const problem =
-    whyNotHosted(turn.options, operation) ??
-    (envelope && whyDisabled(turn, 'entityMessages', 'messages between entities'));
+  const problem = whyNotHosted(turn.options, operation);
   if (problem !== undefined) return answer(turn, execution, { ...tryAgain(view, problem), overloaded: true });
   const place = { group, key: operation.key };
   if (envelope?.kind === 'attempt' || envelope?.kind === 'retry')

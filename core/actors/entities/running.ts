@@ -133,7 +133,7 @@ function jobsOf(turn: Turn, own: Entities, places: readonly EntityPlace[]): read
     const call = callOf(activationOf(own, place), requestId);
     const replays = call.message === 0 ? undefined : nextReplay(turn, headOf(own, place));
     if (replays !== undefined) {
-      jobs.push({ place, call, previous, earlier: undefined, ids: undefined, replays });
+      jobs.push({ place, call, previous, earlier: undefined, ids: '', replays });
       continue;
     }
     const earlier = earlierOf(turn, place, call);
@@ -174,8 +174,7 @@ function setReplayed(own: Entities, place: EntityPlace, replayed: number): void 
  * before the partition's newest change, and is before every write of this leader. So the ids of a later leader are higher than
  * all committed ids. The wall clock keeps that true for a cluster that was restored or recovered.
  */
-function newIds(turn: Turn, own: Entities, group: GroupId): string | undefined {
-  if (!isEnabled(turn, 'entityMessages')) return undefined;
+function newIds(turn: Turn, own: Entities, group: GroupId): string {
   let { epoch } = ledPartition(own, group);
   if (epoch === undefined) {
     const { lastModified } = groupView(turn, group).partition;
@@ -276,8 +275,7 @@ function handleIfItFits(
   batch: BatchMemory,
 ): JobResult {
   const result = handle(entity, record, before, input);
-  // Without rows, the result of an effect could not be kept.
-  if (result.record === record || input.hasRows !== true) return result;
+  if (result.record === record) return result;
   const changes = outboxChanges(before.outbox, result.record.outbox);
   if (changes.added.length === 0) return result;
   const why = whyOutboxesAreFull(turn, own, group, input, changes, batch);
@@ -310,13 +308,13 @@ function heldBack(record: EntityRecord, before: EntityRecord, input: EntityInput
 /** Gives a run that has ended the timer for the `keepMs` of the deployed code, if it lacks that. */
 function afterLoad(turn: Turn, { place }: Job, entity: Entity, record: EntityRecord): JobResult {
   const keepMs = codeOfWorkflow(entity)?.keepMs;
-  if (keepMs === undefined || !isEnabled(turn, 'laterKeepMs') || !lacksExpiry(record, keepMs))
-    return { record };
+  if (keepMs === undefined || !lacksExpiry(record, keepMs)) return { record };
   const input = {
     id: '',
     message: new Uint8Array(0),
     envelope: plainEnvelope('upkeep', ''),
     wallMs: turn.now.wall,
+    ids: '',
   };
   const same = handleMessage(entity, record, input);
   const timed = withExpiry(same, { keepMs, lastMessageAt: record.now }, leaseClockOf(turn, place.group));
@@ -358,10 +356,6 @@ function inputOf(
     wallMs: turn.now.wall,
     clockMs,
     ids,
-    hasRows: isEnabled(turn, 'entityRows'),
-    isBeforeRunRules: !isEnabled(turn, 'recordedInputs'),
-    isBeforeThirdRules: !isEnabled(turn, 'keysFromInputs'),
-    isBeforeFourthRules: !isEnabled(turn, 'namedKeys'),
     isBeforeShapes: !isEnabled(turn, 'entityShapes'),
     limits: turn.limits,
     types,

@@ -76,8 +76,6 @@ export interface LedPartition {
    */
   readonly isSearched: boolean;
   readonly unloaded: OrderedMap<true>;
-  /** The leadership began before the cluster had `laterKeepMs`. So that scan may have left timers of an earlier `keepMs`. */
-  readonly beganPending?: true;
   /** The spans of the entities whose timers are not in `armed` (`timer-room.ts`), and the wake-up at which the first is read. */
   readonly paged?: PagedLeases;
   readonly spansWakeUp?: string | undefined;

@@ -34,8 +34,7 @@ import {
 } from '../operation-kinds.js';
 import { reply, sendAtOnce } from '../outbox.js';
 import { whyClaimMustWait, withoutEarlyClaim } from './lock-claims.js';
-import { whyLeaseMustWait } from '../long-leases.js';
-import { whyRequestMustWait } from '../previous-release.js';
+import { whyConditionsMustWait } from '../previous-release.js';
 import { whyCutOff } from '../reach.js';
 import { send, type Turn } from '../turn.js';
 import { basisOf, isHosted, isMemberHere, leaderOf, mapOf, replicaOf, useRoute } from '../views.js';
@@ -114,8 +113,7 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
   const problem =
     problemWithRequest(given, request.isInternal) ??
     idProblem ??
-    whyRequestMustWait(turn, request) ??
-    whyLeaseMustWait(turn, given) ??
+    whyConditionsMustWait(turn, given) ??
     whyNotHosted(turn.options, given);
   const operation = problem ?? admitted(turn, withoutEarlyClaim(turn, given));
   if (typeof operation === 'string') return reply(turn, token, refusedFor(given, operation));
@@ -151,7 +149,7 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
     asker: undefined,
   };
   const mayExecute = mark === undefined || basisIn(group, mark) > 0;
-  accept(turn, own, asOneCall(turn, accepted), request.isInternal !== true && mayExecute);
+  accept(turn, own, asOneCall(accepted), request.isInternal !== true && mayExecute);
 }
 
 /** The refusal of a request that this node passes on to nobody. */
@@ -164,10 +162,9 @@ function notTaken(operation: Work): ClientAnswer {
  * Gives a message with an idempotency key a new request id, and passes the key separately. So the call never gets the stored
  * failure of another call with the same key.
  */
-function asOneCall(turn: Turn, accepted: Accepted): Accepted {
+function asOneCall(accepted: Accepted): Accepted {
   const { operation, requestId: keyId } = accepted;
   if (operation.type !== 'AskEntity' || operation.keepsReply !== true || keyId === undefined) return accepted;
-  if (!isEnabled(turn, 'reusableKeys')) return accepted;
   return { ...accepted, requestId: undefined, mark: undefined, operation: { ...operation, keyId } };
 }
 

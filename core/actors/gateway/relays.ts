@@ -8,7 +8,6 @@ import type { Ask, Asker } from '../../messages/asking.js';
 import type { Forward } from '../../messages/node-message.js';
 import { KeyValueCode, type ClientAnswer } from '../../operations/command.js';
 import { problemWithRequest } from '../../operations/validate.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { answer, executed } from '../answer.js';
 import type { Turn } from '../turn.js';
 import type { ClientRequest } from './state.js';
@@ -18,8 +17,7 @@ import type { ClientRequest } from './state.js';
  * node of that attempt. Undefined if the request goes to the leader.
  */
 export function relayFor(turn: Turn, { asker, sentTo }: ClientRequest, leader: NodeId): NodeId | undefined {
-  if (asker?.type !== 'Courier' || leader === turn.options.node || !isEnabled(turn, 'relays'))
-    return undefined;
+  if (asker?.type !== 'Courier' || leader === turn.options.node) return undefined;
   if (leader !== NO_NODE && leader !== sentTo) return undefined;
   const others = turn.published.heard.filter(({ node }) => node !== sentTo && node !== turn.options.node);
   return others.sort((a, b) => b.at - a.at)[0]?.node;

@@ -22,14 +22,12 @@ import type { ToIdentity } from '../../messages/to-identity.js';
 import { reply, sendAtOnce, sendWhenWritten, store } from '../outbox.js';
 import type { Turn } from '../turn.js';
 import { uniqueId } from '../unique-id.js';
-import { groupBefore, rosterOf } from '../views.js';
+import { rosterOf } from '../views.js';
 import { exceptions, isSameCluster, newestRoster } from './clusters.js';
 import { enrol, isInUse, isOlderThanIds } from './enrolling.js';
 import {
   IDENTITY_RECORD,
   isFounder,
-  progressOf,
-  recoverIdentity,
   storedIdentity,
   withProgress,
   type Identity,
@@ -46,8 +44,6 @@ export function receive(turn: Turn, own: IdentityActor, message: ToIdentity): vo
       return memberMet(turn, own, message.from);
     case 'RosterChanged':
       return rosterChanged(turn, own);
-    case 'UpgradeFinalized':
-      return adopt(turn, own);
     case 'Refuse':
       return refuse(turn, own, message.token, message.answer);
     case 'TimerDue':
@@ -97,22 +93,6 @@ export function identityStarted(turn: Turn, own: IdentityActor): void {
   // The folder's id must be on the disk before any other node hears of it. A folder that has data is not touched yet.
   if (state.phase === 'seeking' && state.isUnsaved) save(turn, own, state);
   decide(turn, own);
-}
-
-/**
- * Gives an identity to a node that has run without identity checks, once the upgrade is finalized. The node stays the same
- * member, and the roster records its folder later.
- */
-function adopt(turn: Turn, own: IdentityActor): void {
-  const { options, published } = turn;
-  if (options.checksIdentity !== true) return;
-  let progress = 0;
-  radixForEach(published.writer.groups, ({ journal }, id) => {
-    progress += progressOf(groupBefore(turn, id as GroupId).raft, journal);
-  });
-  const empty = recoverIdentity(options, [], uniqueId(`storage of ${turn.incarnation}`, turn.entropy));
-  const founders = options.voters.map((node) => ({ node }));
-  takePart(turn, own, { ...empty, member: options.node, founders, progress });
 }
 
 /**

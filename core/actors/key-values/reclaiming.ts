@@ -9,7 +9,6 @@
 
 import { logIndex, monotonicMs, type LogIndex, type MonotonicMs } from '../../machine/units.js';
 import { ROW_PREFIX } from '../../keys/row-keys.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { META_GROUP } from '../../placement/roster.js';
 import { findDead, hasReclaimable, type DeadSearch } from '../../partition/dead/search.js';
 import { leadingState } from '../leader-state.js';
@@ -46,7 +45,7 @@ export function reclaimIfDue(turn: Turn, own: KeyValues): void {
 }
 
 function mayReclaim(turn: Turn, { group }: KeyValues): boolean {
-  return reclaimsDead(turn) && group.raft.group !== META_GROUP && isEnabled(turn, 'deadEntries');
+  return reclaimsDead(turn) && group.raft.group !== META_GROUP;
 }
 
 /** Begins a new pass over the dead entries now, and abandons any pass in progress. If no retention is configured, no new pass begins. */
@@ -100,7 +99,7 @@ function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | u
 }
 
 function policiesAround(turn: Turn, { from, removeBeforeMs }: DeadSearch): Pick<Reclaim, 'policies'> {
-  if (removeBeforeMs === 0 || !isEnabled(turn, 'removalsByPrefix')) return {};
+  if (removeBeforeMs === 0) return {};
   const own = policyFor(turn, from).prefix;
   const within = policiesOf(turn).filter(({ prefix }) => prefix !== own && prefix.startsWith(own));
   return { policies: [own, ...within.map(({ prefix }) => prefix)] };

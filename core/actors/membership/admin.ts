@@ -37,7 +37,6 @@ import { beginTransfer, transferDue } from './transfer.js';
 import { finalizeSurveyed, withUpgrades } from './upgrade.js';
 import { problemWithPlacementCommand, type PlacementCommand } from '../../messages/placement-admin.js';
 import { isPlaced, membersOfGroup } from '../group-rosters.js';
-import { whyMapMustWait } from '../previous-release.js';
 import { whyNeeded } from './may-stop.js';
 
 /** Handles a request of a client of this node. */
@@ -132,8 +131,6 @@ function problemWithPlacement(turn: Turn, command: PlacementCommand): ReturnType
       'every node of this cluster has every partition: its nodes were started without a group for the partition map';
     return { refusal: 'FixedMembership', reason };
   }
-  const tooEarly = whyMapMustWait(turn);
-  if (tooEarly !== undefined) return { refusal: 'NotUpgraded', reason: tooEarly };
   const reason = problemWithPlacementCommand(command);
   return reason === undefined ? undefined : { refusal: 'InvalidInput', reason };
 }

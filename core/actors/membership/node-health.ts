@@ -20,7 +20,7 @@ export function probeIfDue(turn: Turn, own: MembershipActor): void {
   const { options, now, write, durableWrite } = turn;
   const known = own.state.health;
   if (known !== undefined && now.monotonic < known.probeAt) return;
-  if (options.sendsNoProbes === true || !isEnabled(turn, 'nodeHealth')) return;
+  if (options.sendsNoProbes === true) return;
   const roster = rosterOf(turn);
   const others = roster.members
     .filter(({ node }) => node !== options.node)

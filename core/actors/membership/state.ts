@@ -7,7 +7,7 @@ import type { GroupId, MonotonicMs, NodeId } from '../../machine/units.js';
 import type { FullNode } from '../turn.js';
 import type { AdminCommand, GroupReport } from '../../messages/admin.js';
 import type { RetentionPolicies } from '../../partition/mvcc/policies.js';
-import type { Upgrade, UpgradePhase } from '../../versions/cluster-version.js';
+import type { Upgrade } from '../../versions/cluster-version.js';
 import type { Roster } from '../../placement/roster.js';
 
 /** The mutable working copy of the membership actor during one turn. */
@@ -110,7 +110,6 @@ export interface MemberSurvey {
   readonly groups: readonly GroupReport[];
   /** True if the member takes no part in Raft yet. See `SurveyAnswer` for this field and the following fields. */
   readonly isMuted: boolean;
-  readonly upgrade?: UpgradePhase;
   readonly clusterVersion?: number;
   readonly newestVersion?: number;
   readonly damagedGroups?: readonly GroupId[];

@@ -6,7 +6,6 @@ import type { SurveyAnswer, SurveyAsk } from '../../messages/node-message.js';
 import { listed } from '../../machine/listed.js';
 import { META_GROUP } from '../../placement/roster.js';
 import { newestOf } from '../../raft/state.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { needsCopy } from '../damage.js';
 import { sendAtOnce } from '../outbox.js';
 import type { Turn } from '../turn.js';
@@ -15,7 +14,7 @@ import { newestReports } from './admin-rules.js';
 import { maintainAt } from './groups-to-reconcile.js';
 import type { AdminStage, AdminTask, MemberSurvey, MembershipActor } from './state.js';
 import { keep, takeNumber, taskNumbered } from './tasks.js';
-import { reportedUpgrade } from './upgrade.js';
+import { reportedVersions } from './upgrade.js';
 import { partitionsOf } from '../../placement/partition-map.js';
 
 export type SurveyStage = Extract<AdminStage, { readonly type: 'Survey' }>;
@@ -24,7 +23,7 @@ export function beginSurvey(turn: Turn, own: MembershipActor, task: AdminTask): 
   const { options, now, isMuted } = turn;
   const number = takeNumber(own);
   const reports: readonly MemberSurvey[] = [
-    { node: options.node, groups: reportLed(turn), isMuted, ...reportedUpgrade(turn, hasUpgrade(turn)) },
+    { node: options.node, groups: reportLed(turn), isMuted, ...reportedVersions(turn) },
   ];
   const { monotonic } = now;
   keep(turn, own, task, { type: 'Survey', number, begunAt: monotonic, askedAt: monotonic, reports });
@@ -70,8 +69,8 @@ export function surveyAsked(turn: Turn, from: NodeId, { survey, asksVersions }: 
     survey,
     groups: reportLed(turn),
     isMuted,
-    ...reportedUpgrade(turn, asksVersions === true),
-    ...(damagedGroups.length > 0 && isEnabled(turn, 'repair') && { damagedGroups }),
+    ...(asksVersions && reportedVersions(turn)),
+    ...(damagedGroups.length > 0 && { damagedGroups }),
   });
 }
 
@@ -82,14 +81,13 @@ export function surveyAnswered(turn: Turn, own: MembershipActor, from: NodeId, m
   const { stage } = task;
   if (String(stage.number) !== survey) return;
   const others = stage.reports.filter((report) => report.node !== from);
-  const { groups, isMuted, upgrade, clusterVersion, newestVersion, damagedGroups } = message;
+  const { groups, isMuted, clusterVersion, newestVersion, damagedGroups } = message;
   const versions = clusterVersion !== undefined &&
     newestVersion !== undefined && { clusterVersion, newestVersion };
   const report = {
     node: from,
     groups,
     isMuted,
-    ...(upgrade && { upgrade }),
     ...versions,
     ...(damagedGroups && { damagedGroups }),
   };

@@ -14,7 +14,6 @@ import {
   beganAtFirstVersion,
   CLUSTER_VERSION,
   CLUSTER_VERSION_RECORD,
-  FIRST_CLUSTER_VERSION,
   versionInUse,
   type ClusterVersion,
   type Upgrade,
@@ -25,19 +24,16 @@ import { nodeOfMember } from '../../placement/member-id.js';
 import { memberOf, nameNodes } from '../../placement/roster.js';
 import type { NodeOptions } from '../../settings/options.js';
 import { store } from '../outbox.js';
-import { send, type Turn } from '../turn.js';
+import { type Turn } from '../turn.js';
 import { rosterOf } from '../views.js';
 import type { AdminTask, MembershipActor, MemberSurvey } from './state.js';
 import { finish, keep, refusedAnswer } from './tasks.js';
 
 /** The cluster version that a member uses, and the newest that its program knows. */
-interface Versions {
+export interface Versions {
   readonly clusterVersion: number;
   readonly newestVersion: number;
 }
-
-/** The last version whose release does not report its versions in a survey. */
-const LAST_UNREPORTED = 2;
 
 /** The upgrade state of a node at its start; undefined in a cluster that began at the current version. */
 export function recoverUpgrade(
@@ -46,12 +42,10 @@ export function recoverUpgrade(
 ): Upgrade | undefined {
   const write = writeNumber(0);
   const record = stored.find(({ key }) => key === CLUSTER_VERSION_RECORD)?.value;
-  if (record?.type === 'ClusterVersion') {
-    const version = Math.min(Math.max(record.version, clusterVersion), CLUSTER_VERSION) as ClusterVersion;
-    return upgradeAt(version, record.beganLater === true, write);
-  }
-  if (clusterVersion === CLUSTER_VERSION) return undefined;
-  return upgradeAt(clusterVersion, clusterVersion > FIRST_CLUSTER_VERSION, write);
+  if (record?.type !== 'ClusterVersion')
+    return clusterVersion === CLUSTER_VERSION ? undefined : upgradeAt(clusterVersion, true, write);
+  const version = record.version >= CLUSTER_VERSION ? CLUSTER_VERSION : clusterVersion;
+  return upgradeAt(version, record.beganLater === true, write);
 }
 
 function upgradeAt(version: ClusterVersion, beganLater: boolean, write: WriteNumber): Upgrade {
@@ -60,8 +54,8 @@ function upgradeAt(version: ClusterVersion, beganLater: boolean, write: WriteNum
 }
 
 /**
- * Switches this node to the formats of the cluster version `heard`, and stores that. `heard` is below the current version if a
- * node of an earlier release has finalized the upgrade.
+ * Switches this node to the formats of the cluster version `heard`, and stores that. A node that joins also hears the previous
+ * version, and so learns when its cluster began.
  *
  * @param beganLater whether the cluster was created at a version after the first.
  */
@@ -73,41 +67,23 @@ export function finalize(turn: Turn, own: MembershipActor, heard: ClusterVersion
   own.state = { ...own.state, upgrade: { ...upgradeAt(version, beganLater, turn.write), before } };
   const value = { type: 'ClusterVersion', version, ...(beganLater && { beganLater }) } as const;
   store(turn, { type: 'Put', key: CLUSTER_VERSION_RECORD, value });
-  if (before === FIRST_CLUSTER_VERSION) send(turn, { to: 'identity', type: 'UpgradeFinalized' });
 }
 
-/** The upgrade state that this node reports in a survey. It includes only durable facts. */
-export function reportedUpgrade(
-  { published, durableWrite }: Turn,
-  withVersions: boolean,
-): Pick<MemberSurvey, 'upgrade' | 'clusterVersion' | 'newestVersion'> {
+/** The versions that this node reports in a survey. The cluster version is the durable one. */
+export function reportedVersions({ published, durableWrite }: Turn): Versions {
   const { state } = published.membership;
   const unsaved =
     state.upgrade !== undefined && state.upgrade.write > durableWrite ? state.upgrade : undefined;
-  const clusterVersion = unsaved?.before ?? versionInUse(state);
-  const upgrade = clusterVersion === FIRST_CLUSTER_VERSION ? 'pending' : 'finalized';
-  return {
-    ...(beganAtFirstVersion(state) && { upgrade }),
-    ...(withVersions && { clusterVersion, newestVersion: CLUSTER_VERSION }),
-  };
+  return { clusterVersion: unsaved?.before ?? versionInUse(state), newestVersion: CLUSTER_VERSION };
 }
 
-/**
- * The cluster version that a member uses and the newest that it supports, from its answer to a survey; undefined if it has not
- * answered.
- */
-function versionsOf(turn: Turn, surveys: readonly MemberSurvey[], node: NodeId): Versions | undefined {
-  const survey = surveys.find((one) => nodeOfMember(one.node) === nodeOfMember(node));
-  if (survey === undefined) return undefined;
-  const { clusterVersion, newestVersion, upgrade, isMuted } = survey;
-  if (clusterVersion !== undefined && newestVersion !== undefined) return { clusterVersion, newestVersion };
-  // Recognize the first release: it reports no upgrade state, is never muted, and can talk only to nodes at the first cluster
-  // version.
-  const isAtFirst = versionInUse(turn.published.membership.state) === FIRST_CLUSTER_VERSION;
-  if (upgrade === undefined && !isMuted && isAtFirst)
-    return { clusterVersion: FIRST_CLUSTER_VERSION, newestVersion: FIRST_CLUSTER_VERSION };
-  const used = upgrade === 'pending' ? FIRST_CLUSTER_VERSION : LAST_UNREPORTED;
-  return { clusterVersion: used, newestVersion: LAST_UNREPORTED };
+/** The versions of a member, from its answer to a survey; undefined if it has not told them. */
+function versionsOf(surveys: readonly MemberSurvey[], node: NodeId): Versions | undefined {
+  const { clusterVersion, newestVersion } =
+    surveys.find((one) => nodeOfMember(one.node) === nodeOfMember(node)) ?? {};
+  return clusterVersion === undefined || newestVersion === undefined
+    ? undefined
+    : { clusterVersion, newestVersion };
 }
 
 function upgradeOf({ clusterVersion, newestVersion }: Versions): MemberUpgrade {
@@ -124,7 +100,7 @@ export function withUpgrades(
   const { state } = turn.published.membership;
   if (state.upgrade === undefined) return report;
   const members = report.members.map((member) => {
-    const versions = versionsOf(turn, surveys, member.node);
+    const versions = versionsOf(surveys, member.node);
     return versions === undefined ? member : { ...member, ...versions, upgrade: upgradeOf(versions) };
   });
   return { ...report, members, upgrade: state.upgrade.phase, clusterVersion: versionInUse(state) };
@@ -165,7 +141,7 @@ function membersWith(
 ): readonly NodeId[] {
   return rosterOf(turn)
     .members.map(({ node }) => node)
-    .filter((node) => versionsOf(turn, surveys, node)?.newestVersion === newest);
+    .filter((node) => versionsOf(surveys, node)?.newestVersion === newest);
 }
 
 function whoIsUnready(turn: Turn, surveys: readonly MemberSurvey[]): string | undefined {

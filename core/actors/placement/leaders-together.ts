@@ -11,7 +11,6 @@ import { NO_NODE } from '../../machine/units.js';
 import type { LeaderPlace } from '../../messages/placement-messages.js';
 import { nextGathering } from '../../placement/gathering.js';
 import { memberOf, META_GROUP } from '../../placement/roster.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { silenceMs } from '../cluster-load.js';
 import { send, type Turn } from '../turn.js';
 import { groupView, rosterOf } from '../views.js';
@@ -23,8 +22,7 @@ import { changePlacement, changeSurvey, type PlacementActor, type Survey } from 
  */
 export function decideLeaderPlace(turn: Turn, own: PlacementActor, survey: Survey): LeaderPlace | undefined {
   const { options, now } = turn;
-  // Wait until the upgrade is finalized: a node of an earlier release would hand the leaderships back.
-  if (options.leadersTogether === 0 || !isEnabled(turn, 'leadersTogether')) return undefined;
+  if (options.leadersTogether === 0) return undefined;
   // A new leader of the meta partition starts from its predecessor's decision.
   let gathering = survey.gathering ?? {
     isTogether: own.state?.leaders?.node !== NO_NODE,

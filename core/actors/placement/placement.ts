@@ -18,7 +18,6 @@ import { headOf, isRemoved, mapVersion, partitionRecords } from '../../placement
 import { hasStrayReplicas, isMoving } from '../cluster-load.js';
 import { configuresPlacement } from '../../settings/options.js';
 import { sendAtOnce } from '../outbox.js';
-import { whyMapMustWait } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { groupView, leadsMeta, mapOf, rosterOf } from '../views.js';
 import { judge } from './commands.js';
@@ -33,7 +32,7 @@ export function receive(turn: Turn, own: PlacementActor, message: ToPlacement): 
   switch (message.type) {
     case 'MetaSettled':
       endLeaderPlace(turn, own);
-      if (whyMapMustWait(turn) === undefined && surveyOf(turn, own) !== undefined) noteMapChanges(turn, own);
+      if (surveyOf(turn, own) !== undefined) noteMapChanges(turn, own);
       return;
     case 'Command':
       return commanded(turn, own, message);

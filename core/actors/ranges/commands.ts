@@ -11,19 +11,12 @@ import { changeOf, headOf, isRegistered, rangeAt, type PartitionMap } from '../.
 import { partitionOfKeySpace } from '../../keys/partition-of-key.js';
 import { whyFull } from '../mailbox.js';
 import { reply } from '../outbox.js';
-import { whyMapMustWait } from '../previous-release.js';
 import type { Turn } from '../turn.js';
 import { isMemberHere, leaderOf, leads, mapOf } from '../views.js';
 import { afterAnswer, ask, inMs, isDue, mayAsk } from './asking.js';
 import type { PendingCommand, Ranges } from './state.js';
 
 export type Result = Omit<RangeAnswer, 'family'>;
-
-/**
- * The start of the reason for a move that is undone as `unsettled`. Before cluster version 8 the map has no `cause`, and nodes of
- * release 0.6.0 read these words instead. So they must not change.
- */
-export const NOT_QUIET = 'transactions in the range did not end';
 
 export function requested(turn: Turn, own: Ranges, token: number, command: RangeCommand): void {
   const refused = refusalOf(turn, own, command);
@@ -35,10 +28,11 @@ export function requested(turn: Turn, own: Ranges, token: number, command: Range
 function refusalOf(turn: Turn, own: Ranges, command: RangeCommand): Result | undefined {
   const problem = problemWith(command);
   if (problem !== undefined) return { status: 'InvalidInput', reason: problem };
-  const disabled = turn.options.meta
-    ? whyMapMustWait(turn)
-    : 'the partition map is kept in group 0, and the nodes of this cluster were started without it';
-  if (disabled !== undefined) return { status: 'KeyRangeDisabled', reason: disabled };
+  if (!turn.options.meta) {
+    const reason =
+      'the partition map is kept in group 0, and the nodes of this cluster were started without it';
+    return { status: 'KeyRangeDisabled', reason };
+  }
   if (needsLeader(command) && !leads(turn, META_GROUP)) return notLeader(turn);
   const busy = isMemberHere(turn)
     ? whyFull(turn, 'membership', own.commands.length)
@@ -156,9 +150,7 @@ function splitResult(
     return { status: 'Succeeded', reason: '', partition: target, generation: upper.generation };
   const { move } = headOf(map);
   if (move?.number !== number || move.phase !== 'undoing' || move.span.start !== splitKey) return undefined;
-  const isUnsettled =
-    move.cause === undefined ? move.reason.startsWith(NOT_QUIET) : move.cause === 'unsettled';
-  const status = isUnsettled ? 'QuiesceFailed' : 'TransferFailed';
+  const status = move.cause === 'unsettled' ? 'QuiesceFailed' : 'TransferFailed';
   return { status, reason: `the split is undone, and no key is lost: ${move.reason}` };
 }
 

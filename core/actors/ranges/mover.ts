@@ -12,10 +12,8 @@ import type { ClientAnswer, Operation } from '../../operations/command.js';
 import { FIRST_CURSOR, RangeCode, type RangeOutcome } from '../../operations/range-command.js';
 import type { MapHead, RangeMove } from '../../placement/map-records.js';
 import { changeOf, type PartitionMap } from '../../placement/partition-map.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import type { Turn } from '../turn.js';
 import { afterAnswer, ask, inMs, mayAsk } from './asking.js';
-import { NOT_QUIET } from './commands.js';
 import { cutOver, ended } from './map-changes.js';
 import { exported, exportOf, FIRST_ROUND, isCloseEnough, nextRound } from './rounds.js';
 import type { Mover, MoveStep, Ranges, Round } from './state.js';
@@ -85,8 +83,7 @@ function requestOf(turn: Turn, map: PartitionMap, planned: RangeMove, step: Move
       return { type: 'CancelMove', group: source, move, span };
     case 'Undo': {
       const { reason, cause = 'failed' } = step;
-      const why = { reason, ...(isEnabled(turn, 'undoCauses') && { cause }) };
-      return changeOf(map, { head: { move: { ...planned, phase: 'undoing', ...why } } });
+      return changeOf(map, { head: { move: { ...planned, phase: 'undoing', reason, cause } } });
     }
     case 'CancelTarget':
       return { type: 'CancelMove', group: target, move, span };
@@ -199,7 +196,7 @@ function afterBatch({ options, now, limits }: Turn, { frozenAt }: Mover, round: 
   if (now.monotonic - frozenAt < ms) return { type: 'Export', round: nextRound(round) };
   return {
     type: 'Cancel',
-    reason: `${NOT_QUIET} within ${ms} ms (rangeMoveSettleTimeoutMs)`,
+    reason: `transactions in the range did not end within ${ms} ms (rangeMoveSettleTimeoutMs)`,
     cause: 'unsettled',
   };
 }

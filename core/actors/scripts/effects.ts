@@ -37,7 +37,6 @@ import {
 import { DEFAULT_ADMISSION_WAIT_MS } from '../../transactions/start.js';
 import { enter, moveUp } from '../admission.js';
 import { newNumber, setAlarm } from '../alarms.js';
-import { whyLeaseMustWait } from '../long-leases.js';
 import { send, type Turn } from '../turn.js';
 import { queueScan, takeScans, whyRowsDoNotFit } from './memory.js';
 import {
@@ -233,8 +232,7 @@ function callStore(turn: Turn, own: Scripts, site: CallSite, call: StoreCall): v
   const { next } = call;
   const isForever = next.type === 'Extend' && next.expiresMs === 0;
   const isCommittedRevision = (next.type === 'Get' || next.type === 'Exists') && next.revision === -1;
-  const problem =
-    isForever || isCommittedRevision ? undefined : (problemWith(next) ?? whyLeaseMustWait(turn, next));
+  const problem = isForever || isCommittedRevision ? undefined : problemWith(next);
   if (problem !== undefined) {
     const code = ScriptCode.invalidInput;
     return answered(turn, own, site, { type: 'Answered', code, entries: [], reason: problem });

@@ -26,7 +26,6 @@ import { MAX_STAGED_BYTES, type KeyView } from '../../transactions/session-state
 import { isEnabled } from '../../versions/cluster-version.js';
 import { newNumber, setAlarm } from '../alarms.js';
 import { joinsWrites, mayJoin } from '../joinable.js';
-import { whyLeaseMustWait } from '../long-leases.js';
 import { newTimestamp } from '../outbox.js';
 import { commitsInOneRound } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
@@ -84,7 +83,7 @@ function evaluate(
   const { evaluation, effect, views, lastKey } = evaluated;
   const shownKey = views.some(({ observed }) => observed) ? undefined : lastKey;
   const parts = fixedPartsOf(views, effect.type === 'Commit', shownKey, isEnabled(turn, 'validatedExpiry'));
-  if (!mayWrite(turn, parts)) return false;
+  if (!mayWrite(parts)) return false;
   const site = { run: number, round: before.round + 1, place: 0 };
   const run: ScriptRun = { ...before, evaluation, waits: [{ effect }], round: site.round };
   const [first] = parts;
@@ -135,12 +134,9 @@ function evaluate(
 }
 
 /** Whether the writes are allowed without a session. A session produces the right error for those that are not. */
-function mayWrite(turn: Turn, parts: readonly Part[]): boolean {
+function mayWrite(parts: readonly Part[]): boolean {
   let bytes = 0;
-  for (const { writes } of parts) {
-    for (const write of writes) if (whyLeaseMustWait(turn, write) !== undefined) return false;
-    bytes += bytesOfStaged(writes);
-  }
+  for (const { writes } of parts) bytes += bytesOfStaged(writes);
   return bytes <= MAX_STAGED_BYTES;
 }
 

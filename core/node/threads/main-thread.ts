@@ -15,7 +15,6 @@ import { send } from '../../actors/turn.js';
 import { assert, present } from '../../machine/assert.js';
 import type { ReadCompleted } from '../../machine/machine.js';
 import type { GroupId } from '../../machine/units.js';
-import { FIRST_CLUSTER_VERSION, versionInUse } from '../../versions/cluster-version.js';
 import type { Stored } from '../../messages/disk.js';
 import { META_GROUP } from '../../placement/roster.js';
 import { MAIN_THREAD, MAX_THREADS, threadAddress, threadOfAddress } from '../../messages/thread-post.js';
@@ -164,8 +163,6 @@ export function moveAsked(turn: NodeTurn, own: OpenThreads, order: MoveOrder): v
   // Keep a damaged group on the main thread. A worker's summary would not show that its state is lost, and workers cannot see
   // damage of the meta partition.
   if (cannotLead(turn, known)) return;
-  // Keep all groups on the main thread at the first cluster version, because workers lack that version's options.
-  if (versionInUse(turn.before.membership) === FIRST_CLUSTER_VERSION) return;
   if (!own.leaving.some((one) => one.group === group)) own.leaving = added(own.leaving, order);
 }
 

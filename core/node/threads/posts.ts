@@ -58,8 +58,7 @@ export interface MoveOrder {
 
 /**
  * The event that asks the main thread to move a group to a worker, or back. It is ignored for the meta partition, for a quiescent
- * group, and for a group that is already moving. It is also ignored until the node takes part in the cluster and has left the
- * first cluster version.
+ * group, and for a group that is already moving. It is also ignored until the node takes part in the cluster.
  */
 export function moveEvent(group: GroupId, thread: number): NodeEvent {
   const body: MoveOrder = { group, thread };

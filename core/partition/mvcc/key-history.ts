@@ -41,8 +41,8 @@ const NOTHING_KEPT: Kept = { history: [], forgotten: undefined };
 /**
  * Decides which superseded versions stay in the entry and which are archived, when a new version replaces `current`.
  *
- * Normally versions are archived in shared blocks. A partition has no blocks before cluster version 3, where replicas must equal
- * those of earlier releases, and with `versionsPerBlock` 0. It then archives pages with disk records of their own. Without an
+ * Normally versions are archived in shared blocks. A partition has no blocks for the entries from before cluster version 3,
+ * and with `versionsPerBlock` 0. It then archives pages with disk records of their own. Without an
  * archive (no `encodeVersions`) the oldest versions are dropped.
  *
  * @param keepsHistory false for a `noRevision` set: the current version is not added, and its revision cannot be found later.
@@ -58,7 +58,7 @@ export function keptVersions(
   if (blocks !== undefined) return hotAfter(current, apart.hotRevisions);
   if (apart.encodeVersions === undefined) return historyAfter(current);
   // Release 0.1.0 keeps `MAX_HISTORY` versions, and always adds up their sizes.
-  return apart.isPreviousRelease
+  return apart.isOfFirstVersion
     ? pagedAfter(current, MAX_HISTORY, -1)
     : pagedAfter(current, apart.hotRevisions);
 }

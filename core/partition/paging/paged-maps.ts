@@ -143,8 +143,8 @@ export function measure<C extends Contents>(contents: C, now: number): C {
 }
 
 /** The estimated heap bytes of the leaves in memory. `measure` must have been applied to the contents. */
-export function bytesInMemory(contents: Contents, kinds: PagedMaps = PAGED_MAPS): number {
-  return kinds.reduce((bytes, { of }) => bytes + memoryOf(of(contents).root), 0);
+export function bytesInMemory(contents: Contents): number {
+  return PAGED_MAPS.reduce((bytes, { of }) => bytes + memoryOf(of(contents).root), 0);
 }
 
 /** The memory of the references to pages. They cannot be evicted. */
@@ -154,8 +154,8 @@ export function bytesOfReferences(contents: Contents): number {
   return pages * PAGE_REFERENCE_BYTES;
 }
 
-export function earliestUse(contents: Contents, kinds: PagedMaps = PAGED_MAPS): number {
-  return Math.min(...kinds.map(({ of }) => usedAtOf(of(contents).root)));
+export function earliestUse(contents: Contents): number {
+  return Math.min(...PAGED_MAPS.map(({ of }) => usedAtOf(of(contents).root)));
 }
 
 /** The number of deleted or expired keys and of free locks, including those in pages on the disk. */

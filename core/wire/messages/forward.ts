@@ -35,7 +35,7 @@ export const FORWARD = hotMessage<Forward>('Forward', {
   basis: unsigned(2), // The partition's applied index that the client's node knew when it took the request.
   operation: oneOf<Operation>(OPERATIONS, 'Forward holds no operation that this version knows'),
   within: optional(text(60)), // The transaction that asks. Its own locks do not block the operation.
-  isToRelay: optional(bool(120)), // The receiver passes this message between entities on to the leader. From cluster version 6 on.
+  isToRelay: optional(bool(120)), // The receiver passes this message between entities on to the leader.
   isMarked: optional(bool(130)), // The basis is a client's mark. With 0, the write is not executed. From cluster version 9 on.
 });
 

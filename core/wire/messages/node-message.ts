@@ -166,13 +166,9 @@ const MEMBER_MESSAGE = hotMessage<MemberMessage>('MemberMessage', {
   from: unsigned(1, positive),
   to: unsigned(2, positive),
   message: part(3, nodeMessageWith(INNER_MEMBER_MESSAGE, DETOUR)), // Not another MemberMessage.
-  /**
-   * A sender that has finalized an upgrade wraps all its messages in a MemberMessage, with this field, `cluster_version`, or
-   * both. This field is present if its cluster began at cluster version 1. It is `recorded` if the sender's roster also has the
-   * id of the receiver's data folder.
-   */
+  /** Present if the sender's cluster began at cluster version 1. Both values mean the same. */
   upgrade: optional(choice(4, ['finalized', 'recorded'], 1)),
-  clusterVersion: optional(unsigned(5)), // The cluster version to which the sender has finalized an upgrade, if that is 3 or more.
+  clusterVersion: optional(unsigned(5)), // The sender's cluster version, if an earlier release created the cluster. It then wraps all its messages.
 });
 
 const NODE_MESSAGE = nodeMessageWith(MEMBER_MESSAGE, DETOUR);

@@ -63,22 +63,18 @@ function fitsInline(inline: readonly Outgoing[], item: Outgoing): boolean {
   return inline.length < INLINE_ITEMS && bytes <= INLINE_BYTES;
 }
 
-/**
- * The record to store and the row writes that turn `before` into `record`. @param mayAddRows false until the upgrade to the
- * feature `entityRows` is finalized.
- */
+/** The record to store and the row writes that turn `before` into `record`. */
 export function divideRecord(
   key: string,
   before: WholeRecord,
   record: EntityRecord,
   changes: OutboxChanges,
-  mayAddRows: boolean,
 ): {
   readonly stored: EntityRecord;
   readonly rows: readonly RowWrite[];
   readonly layout: RowLayout | undefined;
 } {
-  const isShort = (record.outbox?.length ?? 0) <= 1 || changes.added.length === 0 || !mayAddRows;
+  const isShort = (record.outbox?.length ?? 0) <= 1 || changes.added.length === 0;
   if (before.layout === undefined && record.journal === undefined && isShort)
     return { stored: record, rows: EMPTY_LIST, layout: undefined };
   const rows = new Map<string, Uint8Array | null>();

@@ -5,14 +5,13 @@ import type { DamageStatus } from '../node-host.js';
 type Damage = Pick<DamageStatus, 'damagedRecords' | 'damagedFiles' | 'damagedPartitions'>;
 
 /** Says what is damaged, and what the operator must do. Returns an empty string if there is no damage. */
-export function describeDamage(damage: Damage, canAskPeers: boolean): string {
+export function describeDamage(damage: Damage): string {
   const list = listOf(damage);
   if (list === '') return '';
-  const when = canAskPeers ? '' : ', once the upgrade is finalized (`wavetank upgrade finalize`)';
   return [
     `damaged in the data folder: ${list}`,
     damage.damagedRecords + damage.damagedPartitions.length > 0 &&
-      `The node repairs what other replicas have${when}. Until then, requests that need it fail`,
+      'The node repairs what other replicas have. Until then, requests that need it fail',
     isDatabaseDamaged(damage) &&
       "A running node corrects only single bits in LevelDB's files, so restart it if the damage stays. " +
         'If it is the only node, take a backup first, because it may not start again without `wavetank recover`',

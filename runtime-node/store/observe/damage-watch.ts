@@ -6,7 +6,6 @@ import { isStateUnusable } from '../../../core/actors/damage.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import { hostRequest } from '../../../core/messages/admin.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { hasFeature } from '../../../core/versions/cluster-version.js';
 import type { Scrubber } from '../../storage/scrubber.js';
 import { reasonOf } from '../../storage/trouble.js';
 import type { Log } from '../../support/log.js';
@@ -78,7 +77,7 @@ export function watchDamage(
     logDifferences(host.state());
     const before = known;
     known = status();
-    const words = describeDamage(known, hasFeature(host.state().membership, 'repair'));
+    const words = describeDamage(known);
     if (words === told) return;
     [told, changedAt] = [words, performance.now()];
     if (words === '')

@@ -15,7 +15,6 @@ import { HoldCode, type HoldOutcome } from '../../../core/operations/hold-comman
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
 import { refusal } from '../../../core/operations/operation.js';
 import { NO_ENTRY } from '../../../core/partition/dead/erase.js';
-import { hasFeature } from '../../../core/versions/cluster-version.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { addressIn } from '../../protocol/entity-views.js';
 import { answerOf, refusedAnswer, type EraseAnswer } from '../../protocol/retention-answers.js';
@@ -32,8 +31,6 @@ export async function eraseKey(node: RetentionNode, key: string): Promise<EraseA
   const deadline = performance.now() + TIMEOUT_MS;
   const isEntity = isEntityKey(key);
   const name = isEntity ? `the entity ${JSON.stringify(pathOfEntity(key))}` : JSON.stringify(key);
-  if (isEntity && !hasFeature(node.host.state().membership, 'entityRows'))
-    return refusedAnswer('NotUpgraded', 'entities can be erased after `wavetank upgrade finalize`');
   for (let hasDeleted = false; ;) {
     // Read first, so that the revision cannot belong to a value written after the erasure.
     const last = await ask(node, { type: isEntity ? 'Get' : 'Exists', key, tombstone: true });
@@ -44,14 +41,13 @@ export async function eraseKey(node: RetentionNode, key: string): Promise<EraseA
         ? await destroy(node, key, last)
         : revisionIn(last);
     // A message that reaches the entity after this revision has been acknowledged. The next round tells its sender.
-    const isConditional = isEntity && hasFeature(node.host.state().membership, 'conditionalErasures');
     const answer =
       typeof seen === 'number'
         ? await ask(node, {
             type: 'Delete',
             key,
             erases: true,
-            ...(isConditional && { belowRevision: seen + 1 }),
+            ...(isEntity && { belowRevision: seen + 1 }),
           })
         : seen;
     const { code } = answer;
@@ -77,7 +73,7 @@ export async function eraseKey(node: RetentionNode, key: string): Promise<EraseA
         'release it (`wavetank hold floor` shows the earliest held time), or erase it when it has ended';
       return refusedAnswer('Held', `a snapshot hold protects the history of ${name}: ${remedy}`);
     }
-    if (code === KeyValueCode.invalidInput) return failure(node, answer, 'Unknown');
+    if (code === KeyValueCode.invalidInput) return failure(answer, 'Unknown');
     if (performance.now() > deadline)
       return answerOf(
         'Unknown',

@@ -13,7 +13,6 @@ import {
 } from '../../../core/partition/mvcc/policies.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { withDefaultTuning } from '../../../core/settings/options.js';
-import { hasFeature } from '../../../core/versions/cluster-version.js';
 import type { ChangeAnswer } from '../../support/member-answers.js';
 import {
   answerOf,
@@ -28,8 +27,7 @@ const MAX_ATTEMPTS = 10;
 export async function listPolicies(node: RetentionNode): Promise<PoliciesAnswer | ChangeAnswer> {
   const { options } = node;
   const { membership } = node.host.state();
-  const mayHaveSome = options.meta && hasFeature(membership, 'retentionPolicies');
-  const read = mayHaveSome ? await readPolicies(node) : { policies: [] };
+  const read = options.meta ? await readPolicies(node) : { policies: [] };
   if (!('policies' in read)) return read;
   const { keepRevisions, keepMs, removeAfterMs } = defaultPolicy(withDefaultTuning(options));
   const members = membership.roster?.members.map((member) => nodeOfMember(member.node)) ?? options.voters;
@@ -77,7 +75,7 @@ export async function changePolicy(
     });
     if (written.code === KeyValueCode.set)
       return answerOf('Done', `the policy of ${name} is ${policy === undefined ? 'removed' : 'set'}`);
-    if (written.code !== KeyValueCode.notSet) return failure(node, written, 'Unknown');
+    if (written.code !== KeyValueCode.notSet) return failure(written, 'Unknown');
   }
   return answerOf('Unavailable', 'others change the policies at the same time: try again');
 }
@@ -87,19 +85,15 @@ async function readPolicies(
 ): Promise<{ readonly policies: readonly RetentionPolicy[]; readonly revision?: number } | ChangeAnswer> {
   const answer = (await ask(node, { type: 'Get', key })) as ClientAnswer & KeyValueOutcome;
   if (answer.code === KeyValueCode.doesNotExist) return { policies: [] };
-  if (answer.code !== KeyValueCode.got || answer.value === null) return failure(node, answer, 'Unavailable');
+  if (answer.code !== KeyValueCode.got || answer.value === null) return failure(answer, 'Unavailable');
   return { policies: decodePolicies(answer.value), revision: answer.revision };
 }
 
 /** The answer for an operation that was refused, or got no result. */
 export function failure(
-  { host }: RetentionNode,
   { code, reason = 'the partition did not answer' }: ClientAnswer,
   otherwise: 'Unavailable' | 'Unknown',
 ): ChangeAnswer {
   if (code !== KeyValueCode.invalidInput) return answerOf(otherwise, reason);
-  return refusedAnswer(
-    hasFeature(host.state().membership, 'retentionPolicies') ? 'InvalidInput' : 'NotUpgraded',
-    reason,
-  );
+  return refusedAnswer('InvalidInput', reason);
 }

@@ -18,8 +18,7 @@ export async function setReplicationFactor(
   if (partition <= 0) return refused('InvalidInput', `partitionId must be 1 or more, but is ${partition}`);
   if (factor < 0) return refused('InvalidInput', `replicationFactor must not be negative, but is ${factor}`);
   const map = mapOf(backend);
-  // Clearing a factor that was never set succeeds on any node, without the meta leader. Release 0.1.0 did the same, and this also
-  // works while an upgrade is pending.
+  // Clearing a factor that was never set succeeds on any node, without the meta leader.
   if (factor === 0 && partition <= map.pool && mapVersion(map) === 0) return succeeded(0);
   const leader = backend.ranges?.otherLeader();
   if (leader !== undefined) {

@@ -168,7 +168,7 @@ function handle(
 ): Handled {
   let record = before;
   const broken = failureBy(() => {
-    const input = { id: 'id-0', message, caller, timer, wallMs: EPOCH_MS, ids: '', hasRows: true };
+    const input = { id: 'id-0', message, caller, timer, wallMs: EPOCH_MS, ids: '' };
     let isAllowed = true;
     const run = (): void => {
       isAllowed = allowsMessage(entity, before, input, mayFail);

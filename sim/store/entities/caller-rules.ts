@@ -81,7 +81,11 @@ export function createCallerRules(
         // If the handler failed, the record does not say which version of the code ran. So try every version that may have run.
         const codes =
           error === '' ? [entity] : codesOf(key).filter(({ version }) => version >= before.version);
-        if (!codes.some((code) => allowsMessage(code, before, { id, message, caller, wallMs: 0 }, mayFail)))
+        if (
+          !codes.some((code) =>
+            allowsMessage(code, before, { id, message, caller, wallMs: 0, ids: '' }, mayFail),
+          )
+        )
           throw new PropertyBroken(AUTHORIZED, `\`authorize\` refuses the last message. ${OUTSIDE}`);
         reach(featureOf(name, 'message', true));
       }
@@ -92,7 +96,7 @@ export function createCallerRules(
       const newest = historyOf(key).at(-1)?.record ?? NO_ENTITY_RECORD;
       // Call `authorize` again here, which gives a better report of an impure call, and the location of an error.
       withinLimit(() =>
-        allowsMessage(codeOf(key, newest), newest, { id, message, caller, wallMs: 0 }, mayFail),
+        allowsMessage(codeOf(key, newest), newest, { id, message, caller, wallMs: 0, ids: '' }, mayFail),
       );
       if (hasAuthorizeFailed(reason) && !isExcused(reason, mayFail))
         throw new PropertyBroken(SUCCEEDS, reason);

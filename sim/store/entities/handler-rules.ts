@@ -115,7 +115,6 @@ export function createHandlerRules(
       envelope: isSent ? envelope : undefined,
       ...(envelope !== undefined && !isSent && { origin: 'self' as const }),
       isOfStoppedCall: answered !== undefined && isStopped(answered),
-      hasRows: true,
       limits,
       ids: idsOf(stored, record),
       onThrown: (what: unknown) => void (thrown = what),
@@ -186,7 +185,7 @@ export function createHandlerRules(
     const from = envelope?.from ? describeEntityKey(envelope.from) : 'an effect';
     const { name, id } = parseEntityKey(key);
     let thrown: unknown;
-    const input = { id, message, envelope, wallMs: now, ids: '', hasRows: true };
+    const input = { id, message, envelope, wallMs: now, ids: '' };
     const isEndless = readStoredError(error) === 'endless';
     const handle = (): void => {
       for (const types of isEndless ? [] : versions) {

@@ -92,7 +92,6 @@ export function handlerMachine(
       caller,
       wallMs: now,
       ids: idPrefix(ZERO_TIMESTAMP, runs),
-      hasRows: true,
       types,
     };
     const sound = entityNamed(types, name);

@@ -22,7 +22,7 @@ function handle(receive: Receive) {
     initial: {},
     receive: (_state, _message, context) => receive(items, context),
   }) as unknown as Entity;
-  const input = { id: 'a', message: NULL, wallMs: 1, ids: 'id', hasRows: true };
+  const input = { id: 'a', message: NULL, wallMs: 1, ids: 'id' };
   return { ...handleMessage(entity, NO_ENTITY_RECORD, input), visits: visits() };
 }
 

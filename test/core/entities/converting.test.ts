@@ -30,7 +30,7 @@ const entityOf = (version: number, migrateMessage?: unknown) =>
   }) as unknown as Entity;
 const newer = entityOf(3, ({ amount }: { amount: number }, from: number) => ({ cents: 100 * amount, from }));
 
-const INPUT: EntityInput = { id: 'a', message: encode('order'), wallMs: 1, ids: 'a', hasRows: true };
+const INPUT: EntityInput = { id: 'a', message: encode('order'), wallMs: 1, ids: 'a' };
 const WAITING = handleMessage(entityOf(1), NO_ENTITY_RECORD, INPUT);
 const INPUTS = {
   other: () => ({ message: encode('other') }),

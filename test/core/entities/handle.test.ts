@@ -23,7 +23,7 @@ const entityOf = (changes: Partial<Definition>) =>
     receive: (state) => void (state.n = 1),
     ...changes,
   } as Definition) as unknown as Entity;
-const INPUT: EntityInput = { id: 'a', message: encode('m'), wallMs: 1_000 };
+const INPUT: EntityInput = { id: 'a', message: encode('m'), wallMs: 1_000, ids: 'a' };
 const ONE = handleMessage(entityOf({}), NO_ENTITY_RECORD, INPUT);
 
 describe('a message that fails changes neither the state nor the timers', () => {

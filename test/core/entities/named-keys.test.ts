@@ -71,26 +71,6 @@ it.each([
   expect([keys.length, keysOf(run)]).toEqual([1, keys]);
 });
 
-it.each(['isBeforeRunRules', 'isBeforeThirdRules', 'isBeforeFourthRules'])(
-  'no call begins while the upgrade is pending (%s)',
-  (pending) => {
-    const entity = runOf(till(pay), { [pending]: true });
-    const run = started(
-      workflow(function* (flow) {
-        yield* flow.sleep(1);
-        yield* flow.call(pay, 7);
-      }),
-    );
-    const [timer] = run.record.timers;
-
-    const errors = [entity.ask(7), run.handle(timer?.message as Uint8Array, { timer, [pending]: true })];
-
-    expect(errors).toEqual(Array(2).fill(expect.stringContaining('wavetank upgrade finalize')));
-    expect([...keysOf(entity), ...keysOf(run)]).toEqual([]);
-    expect([run.ask({ resume: true }), keysOf(run)]).toEqual(['', ['pay-7']]);
-  },
-);
-
 it.each([undefined, 7, '', '\ud800', 'x'.repeat(MAX_NAMED_KEY + 1)])('the key %j is refused', (key) => {
   const effect = naming(() => key);
 

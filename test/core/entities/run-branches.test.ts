@@ -109,7 +109,6 @@ describe('an error in a branch', () => {
   it('by the first rules fails the run at once, and a cancel then runs all clean-ups', () => {
     const run = startedByFirstRules(saga, 'all');
     expect(run.fire()).toBe('no address');
-    expect(run.ask({ cancel: '' }, { isBeforeRunRules: true })).toContain('needs a finalized upgrade');
 
     run.ask({ cancel: 'give up' });
 

@@ -5,6 +5,7 @@ import { defineWorkflow, type Flow, type FlowStep } from '../../../core/index.js
 import { entityKey, plainEnvelope } from '../../../core/operations/entity-command.js';
 import { LONGEST_CYCLE, MAX_SEARCHES } from '../../../core/workflows/cycles.js';
 import { MAX_KNOWN_CHILDREN } from '../../../core/workflows/steps.js';
+import { dataCodec } from '../../../core/data/codec.js';
 import { runOf, started, startedByFirstRules, workflow, type TestRun } from './run-driver.js';
 import { child, ERASE, family, NO_ADDRESS, parent } from './run-family.js';
 
@@ -236,9 +237,11 @@ describe('a second cancel says why it does nothing', () => {
 
 it.each([false, true])(
   'a parent does not cancel a run that a client has started (under release 0.4.0: %s)',
-  (isBeforeThirdRules) => {
+  (isOld) => {
     const { parentOf, inner, tell } = family();
-    inner.ask({ start: { month: 1, rounds: 1 } }, { isBeforeThirdRules });
+    inner.ask({ start: { month: 1, rounds: 1 } });
+    const { isIndependent: _, ...state } = inner.state();
+    if (isOld) inner.record = { ...inner.record, state: dataCodec().encode({ ...state, rules: 2 }) };
 
     const outer = tell(parentOf('1', { month: 1, rounds: 1 }), { cancel: '' });
 

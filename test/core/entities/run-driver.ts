@@ -32,7 +32,7 @@ export function runOf(code: unknown, given: Partial<EntityInput> = {}) {
     isCold: false,
     handle(message: Uint8Array, more: Partial<EntityInput> = {}): string {
       runs += 1;
-      const input = { id: 'w', message, wallMs: runs, ids: idPrefix(ZERO_TIMESTAMP, runs), hasRows: true };
+      const input = { id: 'w', message, wallMs: runs, ids: idPrefix(ZERO_TIMESTAMP, runs) };
       const before = run.isCold ? { ...run.record, state: run.record.state?.slice() ?? null } : run.record;
       const record = handleMessage(run.code, before, { ...input, ...given, ...more });
       if (!isRepeatedLater(record)) run.record = record;
@@ -67,9 +67,17 @@ export function started(code: unknown, input: unknown = 0, given?: Partial<Entit
 
 export type TestRun = ReturnType<typeof runOf>;
 
-/** A run that began before the upgrade was finalized, and gets its further messages after that. */
+/** A run with the state that release 0.3.0 stores at a start: it names no rules, and its first steps have no inputs. */
 export function startedByFirstRules(code: unknown, input: unknown = 0): TestRun {
   const run = runOf(code);
-  run.ask({ start: input }, { isBeforeRunRules: true });
+  const store = (state: object): void => void (run.record = { ...run.record, state: encode(state) });
+  run.record = { ...run.record, version: 1 };
+  store({ input, version: 1, startedAt: 1, steps: {}, status: 'running' });
+  run.ask({ type: 'GoOn' });
+  const steps = Object.entries(run.state().steps ?? {}).map(([place, { input: _, ...step }]) => [
+    place,
+    step,
+  ]);
+  store({ ...run.state(), steps: Object.fromEntries(steps) });
   return run;
 }

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { defineWorkflow, type Flow } from '../../../core/index.js';
 import { plainEnvelope } from '../../../core/operations/entity-command.js';
-import { a, b, decode, runOf, started, undo, workflow } from './run-driver.js';
+import { a, b, decode, runOf, started, startedByFirstRules, undo, workflow } from './run-driver.js';
 
 const sent = (id: string) => ({ envelope: plainEnvelope('send', id) });
 const targets = (run: ReturnType<typeof runOf>) => run.open().map(({ to }) => to);
@@ -20,7 +20,7 @@ describe('a run whose code throws', () => {
     });
 
   it('by the first rules fails at once, takes results and signals, and goes on with them after a fix', () => {
-    const run = started(code(false), 0, { isBeforeRunRules: true });
+    const run = startedByFirstRules(code(false));
     expect(run.answer('a', 10)).toBe('not eligible');
     expect(run.state()).toMatchObject({ status: 'failed', error: 'not eligible' });
     expect([run.answer('b', 20), run.ask({ signal: 'yes' }), run.ask({ resume: true })]).toEqual([
@@ -66,14 +66,6 @@ describe('a run whose code throws', () => {
 
     expect(started(code)).toMatchObject({ error: 'bad input', record: { state: null } });
     expect(told.state().status).toBe('failed');
-  });
-
-  it('before the upgrade is finalized only fails the message, as release 0.2.0 does', () => {
-    const run = started(code(false), 0, { hasRows: false });
-
-    expect(run.answer('a', 10)).toBe('not eligible');
-    expect(run.state().status).toBeUndefined();
-    expect(run.open().map(({ key, result }) => key ?? result)).toEqual([undefined, undefined]);
   });
 });
 

@@ -115,14 +115,6 @@ describe('a parent whose child has failed', () => {
 
     expect([parent.state().status, children[0]?.record.state]).toEqual(['failed', null]);
   });
-
-  it('asks nobody again while the upgrade is pending', () => {
-    const { parent, children, mend } = failed((flow) => shipped(flow, '1'));
-    children.forEach(mend);
-
-    expect(parent.ask({ resume: true }, { isBeforeFourthRules: true })).toBe(NO_ADDRESS);
-    expect(parent.ask({ resume: true })).toBe('');
-  });
 });
 
 describe('the cancellation of a failed run', () => {

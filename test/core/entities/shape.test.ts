@@ -27,7 +27,7 @@ function after(
   message: Fields = {},
   isBeforeShapes = false,
 ): EntityRecord {
-  const input = { id: 'a', message: dataCodec().encode(message), wallMs: 1, isBeforeShapes };
+  const input = { id: 'a', message: dataCodec().encode(message), wallMs: 1, ids: 'a', isBeforeShapes };
   const stored = decodeEntityRecord(encodeEntityRecord(handleMessage(entity, before, input)));
   if (!stored.ok) throw new Error(stored.reason);
   return stored.value;

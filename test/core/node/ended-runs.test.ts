@@ -73,20 +73,6 @@ it.each([
   expect(exists).toEqual(seen);
 });
 
-it.each([undefined, HOUR])('a shorter keepMs than %s waits until the upgrade is finalized', (before) => {
-  const app = start(before, { clusterVersion: 6, meta: true, checksIdentity: true });
-  app.ask('a/1', { start: 'ends' });
-  app.deploy(500);
-  app.ask('a/2', { start: 'ends' });
-  app.cluster.pass(40_000);
-  expect(['a/1', 'a/2'].filter(app.exists)).toEqual(['a/1']);
-
-  app.cluster.ask(1, 1 << 20, { admin: { type: 'FinalizeUpgrade' } });
-  app.cluster.pass(31_000);
-
-  expect(app.state('a/1')).toBeNull();
-});
-
 it.each([
   [400, 700],
   [5_000, 0],

@@ -192,13 +192,4 @@ describe('the time to live that a transaction gives', () => {
 
     expect([before, exists(KEY)]).toEqual([true, false]);
   });
-
-  it('counts from the settling before cluster version 8', () => {
-    const { commit, pass, exists } = start({ clusterVersion: 7 });
-    commit(both(`set "${KEY}" "new" ex`, 1_000));
-
-    pass(4_000);
-
-    expect(exists(KEY)).toBe(true);
-  });
 });

@@ -148,7 +148,6 @@ it('a node that cannot reach the leader stays ready and up to date, and serves r
 
 it.each([
   ['by default', {}, 30],
-  ['before the upgrade is finalized', { clusterVersion: 7 }, 0],
 ])('idle nodes with many partitions send few probes, %s', (_, options, count) => {
   const cluster = start({ partitions: 12, ...options });
   let probes = 0;

@@ -144,14 +144,6 @@ it.each([5_000, 100])(
   },
 );
 
-it('no commit takes one round before the upgrade is finalized', () => {
-  const driver = new Driver(1, { clusterVersion: 6 });
-
-  driver.run(1, BOTH);
-
-  expect(logOf(driver, 2)).toEqual(['CommitAtOnce']);
-});
-
 describe('a session', () => {
   function commit(
     driver: Driver,

@@ -167,11 +167,8 @@ describe('a split', () => {
     expect(ranged.read('k/6')).toBe(KeyValueCode.doesNotExist);
   });
 
-  it.each([
-    ['in the map', {}, 'unsettled'],
-    ['only in the words that release 0.6.0 reads', { clusterVersion: 7 }, undefined],
-  ] as const)('that is undone has its cause %s', (_, options, cause) => {
-    const ranged = filled({ rangeMoveSettleTimeoutMs: 300, intentGraceMs: 60_000, ...options });
+  it('that is undone has its cause in the map', () => {
+    const ranged = filled({ rangeMoveSettleTimeoutMs: 300, intentGraceMs: 60_000 });
     ranged.call(prepare('a', [staged('k/6', 'new')]));
     const moves: ReturnType<typeof headOf>['move'][] = [];
     ranged.passes = () => moves.push(headOf(ranged.map).move) > 0;
@@ -179,7 +176,7 @@ describe('a split', () => {
     const { status } = ranged.split('k/5');
 
     const move = moves.find((each) => each?.phase === 'undoing');
-    expect([move?.cause, status]).toEqual([cause, 'QuiesceFailed']);
+    expect([move?.cause, status]).toEqual(['unsettled', 'QuiesceFailed']);
     expect(move?.reason).toMatch(/^transactions in the range did not end/);
   });
 

@@ -162,16 +162,6 @@ describe('a damaged value', () => {
     expect(coldKeys(leader)).not.toContain(key);
   });
 
-  it('is not asked for while an earlier release may still run', () => {
-    const { cluster, leader } = filled({ ...COLD, clusterVersion: 3, meta: true, checksIdentity: true });
-    const key = damage(leader, 'value of a');
-
-    report(cluster, leader, key);
-    cluster.pass(500);
-
-    expect(damaged(leader)).toEqual([key]);
-  });
-
   it('takes bounded memory on both sides, and none for ever', () => {
     const { cluster, leader } = filled({ ...COLD, snapshotEveryEntries: 1_000, requestTimeoutMs: 200 }, 1);
     const names = Array.from({ length: DEFAULT_LIMITS.damagedRecords + 9 }, (_, i) => `k${i}`);

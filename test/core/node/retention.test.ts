@@ -88,11 +88,8 @@ describe('retention policies', () => {
     },
   );
 
-  it.each([
-    [{}, KeyValueCode.doesNotExist],
-    [{ clusterVersion: 3 } as const, KeyValueCode.errored],
-  ])('end the past of other prefixes only before version 4: %j', (options, ofOthers) => {
-    const node = start(options);
+  it('do not end the past of other prefixes', () => {
+    const node = start();
     setPolicies(node, { prefix: 'a/', removeAfterMs: 1 }, { prefix: 'a/keep/' });
     const { lastModified: at } = ask(node, set('b/1', 'v')) as ClientAnswer & { lastModified: never };
     writeAndDelete(node, 'a/1');
@@ -102,7 +99,7 @@ describe('retention policies', () => {
     for (const past of [{ at }, { revision: revision(0) }])
       expect(
         ['a/2', 'a/keep/1', 'b/2'].map((key) => ask(node, call({ type: 'Get', key, ...past })).code),
-      ).toEqual([KeyValueCode.errored, ofOthers, ofOthers]);
+      ).toEqual([KeyValueCode.errored, KeyValueCode.doesNotExist, KeyValueCode.doesNotExist]);
   });
 
   it('decide which keys lose old revisions', () => {
@@ -142,17 +139,6 @@ describe('retention policies', () => {
       '\uffff',
       undefined,
     ]);
-  });
-
-  it('are refused, like erasures, until an upgrade is finalized', () => {
-    const node = start({ clusterVersion: 2 });
-
-    const answers = [
-      setPolicies(node, { prefix: '' }),
-      internally(node, { type: 'Delete', key: 'k', erases: true }),
-    ];
-
-    for (const { reason } of answers) expect(reason).toContain('wavetank upgrade finalize');
   });
 });
 

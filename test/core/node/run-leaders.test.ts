@@ -93,15 +93,6 @@ it('a new leader replays rows one by one when several exceed the time limit', ()
   expect([[...parts], app.state('long/1').status]).toEqual([[1, 2, 3, 4], 'done']);
 });
 
-it('until the upgrade is finalized a run stores and takes only what release 0.3.0 knows', () => {
-  const app = startApplication([order, charge, refund], { clusterVersion: 4 });
-  app.ask('order/1', { start: null });
-
-  for (const message of [{ accept: '0' }, { cancel: '', again: true }])
-    expect(app.ask('order/1', message)?.reason).toContain('upgrade finalize');
-  expect(JSON.stringify(app.state('order/1'))).not.toMatch(/"rules"|"input":"null"|isCancelling/);
-});
-
 describe('a call that has lost a race', () => {
   function afterRace(more = {}, options = {}) {
     const build = defineEffect({ ...charge, timeoutMs: 3_600_000, idempotencyKey: 'perCall', ...more });
@@ -141,16 +132,6 @@ describe('a call that has lost a race', () => {
     if (restarts) app.restart();
 
     expect([attemptedAfter(500), attemptedAfter(9_000)]).toEqual([[], ['refund']]);
-  });
-
-  it('is only stopped until the upgrade from release 0.4.0 is finalized', () => {
-    const { app, aborted } = afterRace({}, { clusterVersion: 5 });
-
-    expect([aborted, app.stored('job/1').outbox?.[0]?.deadline, app.state('job/1').rules]).toEqual([
-      [],
-      1,
-      2,
-    ]);
   });
 });
 

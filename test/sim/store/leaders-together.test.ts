@@ -157,17 +157,6 @@ describe('leaders that are together', () => {
     expect(underLoad(world, 20, 10)).toEqual([]);
   });
 
-  it('wait until an upgrade is finalized', () => {
-    const world = startSimulatedCluster({ ...TOGETHER, clusterVersion: 2 });
-    const pending = leaders(world);
-
-    order(world, 1, { type: 'FinalizeUpgrade' });
-    pass(world, 3_000);
-
-    expect(pending).toEqual([1, 2, 3]);
-    expect(leaders(world)).toEqual([1]);
-  });
-
   it('spread when the meta partition gets a leader without the setting', () => {
     const world = startSimulatedCluster(TOGETHER);
 

@@ -73,7 +73,8 @@ export function createEngine(first: Release, given: Case, restarts: boolean): En
       types,
       wallMs: START_MS + count,
       ids: idPrefix(ZERO_TIMESTAMP, count),
-      hasRows: true,
+      // The releases need it for their newest rules.
+      ...{ hasRows: true },
     };
     const state = restarts ? (before.state?.slice() ?? null) : before.state;
     const record = release.handleMessage(types[0], { ...before, state }, { ...input, ...more });

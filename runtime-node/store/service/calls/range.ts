@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
-import { isOfBucket, scanOfBucket } from '../../../../core/keys/partition-of-key.js';
+import { scanOfBucket } from '../../../../core/keys/partition-of-key.js';
 import type { ClientAnswer } from '../../../../core/operations/command.js';
 import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import {
@@ -108,10 +108,7 @@ export async function readRows(
     if (typeof answer === 'string') return noRows(KeyValueCode.mustRetry, answer);
     if (answer.family !== 'page') throw new Error('a scan was not answered with a page');
     if (answer.code !== KeyValueCode.got) return noRows(answer.code, answer.reason);
-    // A cluster at the first version also gives the keys of nested buckets.
-    const found =
-      'inRange' in kind ? answer.items.filter(({ key }) => isOfBucket(key, prefix)) : answer.items;
-    const isFull = !takeRows(items, found, space);
+    const isFull = !takeRows(items, answer.items, space);
     if (isFull && range.isWhole === true) return tooLarge(tooManyBytes(space));
     if (session === undefined) at ??= answer.at;
     if (!answer.hasMore && !isFull)

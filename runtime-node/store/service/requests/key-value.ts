@@ -37,7 +37,7 @@ import { readSession } from './session.js';
 const NEWEST = -1;
 /**
  * Kahuna's flags `AbortWhenDoomed` and `YieldToOlderReaders`. They only choose which of two conflicting transactions fails, and when.
- * They are dropped here, because a node of an earlier release refuses them in a forwarded write.
+ * So they are dropped here.
  */
 const CONFLICT_HINTS = 256 | 512;
 

@@ -101,10 +101,6 @@ describe('no move happens', () => {
     expect([threadAfterMove(muted), threadAfterMove(member)]).toEqual([0, 1]);
   });
 
-  it('before an upgrade is finalized', () => {
-    expect(threadAfterMove(start({ checksIdentity: true, clusterVersion: 1 }))).toBe(0);
-  });
-
   it('while the group is quiescent, and a group on a worker stays awake', () => {
     const t = startThreaded(2, { quiesceAfterMs: 100, placementIntervalMs: 0 });
     const { c, leader } = t;

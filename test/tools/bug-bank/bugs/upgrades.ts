@@ -15,14 +15,6 @@ export const UPGRADES: readonly Bug[] = [
       edit('core/versions/cluster-version.ts', 'isInVersion(versionInUse(membership), feature)', 'true'),
     ),
   ),
-  inUpgradeTo(
-    3,
-    bug(
-      'expiries-kept-before-finalizing',
-      'extensions remember expiries while the upgrade is pending',
-      edit('core/actors/consensus/proposals.ts', "hasFeature(state, 'expiryHistory')", 'true'),
-    ),
-  ),
   bug(
     'finalizing-not-stored',
     'a node does not store that the upgrade is finalized',
