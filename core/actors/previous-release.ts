@@ -4,7 +4,8 @@
  * New fields that only inform, such as clock reports, need no rule here: that release skips them.
  */
 
-import { isEnabled, PREVIOUS_VERSION, releaseOf, type Feature } from '../versions/cluster-version.js';
+import { isEnabled, PREVIOUS_VERSION, releaseOf } from '../versions/cluster-version.js';
+import type { Feature } from '../versions/features.js';
 import type { Turn } from './turn.js';
 
 /** The previous release would skip the conditions of a deletion or an extension, and change the key. */
@@ -24,9 +25,4 @@ export function whyDisabled(turn: Turn, feature: Feature, things: string): strin
     `${things} need the new formats, and this cluster still uses those of ${releaseOf(PREVIOUS_VERSION)}: ` +
     'upgrade every node, then run `wavetank upgrade finalize`'
   );
-}
-
-/** Whether this node may begin one-round commits. */
-export function commitsInOneRound(turn: Turn): boolean {
-  return turn.options.oneRoundCommits === 1;
 }

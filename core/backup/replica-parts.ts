@@ -21,9 +21,6 @@ type Plan = Omit<
   'format' | 'parent' | 'partitions' | 'keySpaces' | 'keys' | 'parts' | 'service'
 >;
 
-/** The first backup format that has replicated services. */
-const FIRST_FORMAT = 7;
-
 /** While an upgrade is pending, the backup has the format of the earlier release, which can then restore it. */
 export function* captureReplica(
   name: string,
@@ -36,7 +33,7 @@ export function* captureReplica(
     yield* putPart(writer, joined([REPLICA_MARK, utf8Bytes(JSON.stringify(part))]));
   return withChecksum({
     ...plan,
-    format: Math.max(FIRST_FORMAT, CLUSTER_VERSIONS[clusterVersion].backupFormat),
+    format: CLUSTER_VERSIONS[clusterVersion].backupFormat,
     parent: null,
     partitions: 1,
     keySpaces: [],

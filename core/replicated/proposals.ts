@@ -23,7 +23,7 @@ export function encodeChange(now: number, { check }: Replica, request: string): 
   return utf8Bytes(`[${JSON.stringify([now, 0, 0, check] satisfies Stamp)},${request}]`);
 }
 
-function decodePayload(payload: Uint8Array): readonly [Stamp, Proposal] {
+export function decodePayload(payload: Uint8Array): readonly [Stamp, Proposal] {
   return readValue(
     present(utf8Text(payload), () => 'an entry of the log is not UTF-8'),
     DEEPEST,

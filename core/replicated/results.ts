@@ -86,13 +86,17 @@ export type MigrationStep =
 /** The JSON of results is an object, and that of a proposal a list. */
 const OPENING_BRACE = 0x7b;
 
+export function hasResults({ payload }: Entry): boolean {
+  return payload[0] === OPENING_BRACE;
+}
+
 export function encodeResults(results: Results): Uint8Array {
   return utf8Bytes(JSON.stringify(results));
 }
 
 /** @throws MissingCode */
 export function applyEntry(applier: Applier, before: Replica, index: number, entry: Entry): Result {
-  if (entry.payload[0] !== OPENING_BRACE) return applyProposal(applier, before, index, entry);
+  if (!hasResults(entry)) return applyProposal(applier, before, index, entry);
   const results = JSON.parse(
     present(utf8Text(entry.payload), () => `entry ${index} is not UTF-8`),
   ) as Results;

@@ -1,6 +1,6 @@
 /** When an upgrade may be finalized, and what the operator is told. It is the same for every kind of node. */
 
-import { CLUSTER_VERSION, KNOWN_VERSIONS, releaseOf } from './cluster-version.js';
+import { CLUSTER_VERSION, PREVIOUS_VERSION, releaseOf } from './cluster-version.js';
 
 /** What a survey has found out about the members' programs. */
 export interface Programs {
@@ -14,11 +14,12 @@ export const CHANGE_UNDER_WAY =
 
 /** Undefined if every member runs this release. */
 export function whyNotFinalizable(programs: Programs): string | undefined {
-  const problems = KNOWN_VERSIONS.filter((version) => version < CLUSTER_VERSION).flatMap((version) => {
-    const old = programs.nameMembersWith(version);
-    if (old === undefined) return [];
-    return `${releaseOf(version)} still runs on ${old}: restart with ${releaseOf(CLUSTER_VERSION)} there`;
-  });
+  const problems: string[] = [];
+  const old = programs.nameMembersWith(PREVIOUS_VERSION);
+  if (old !== undefined)
+    problems.push(
+      `${releaseOf(PREVIOUS_VERSION)} still runs on ${old}: restart with ${releaseOf(CLUSTER_VERSION)} there`,
+    );
   const silent = programs.nameMembersWith(undefined);
   const removal = programs.canRemoveMembers ? ', or use `wavetank members remove`' : '';
   if (silent !== undefined) problems.push(`no answer from ${silent}: start this version there${removal}`);

@@ -9,7 +9,7 @@ import {
   KNOWN_VERSIONS,
   PREVIOUS_VERSION,
   releaseOf,
-  type ClusterVersion,
+  type KnownVersion,
 } from '../../core/versions/cluster-version.js';
 import type { Decoded } from '../host/codec.js';
 
@@ -44,7 +44,7 @@ export interface Hello {
 }
 
 /** The protocol fields of a hello at this cluster version. A node speaks the protocol of its version, and all later ones. */
-export function protocolsAt(own: ClusterVersion): Pick<Hello, 'version' | 'newest' | 'later'> {
+export function protocolsAt(own: KnownVersion): Pick<Hello, 'version' | 'newest' | 'later'> {
   const [newest, ...later] = KNOWN_VERSIONS.filter((each) => each > own).map(
     (each) => CLUSTER_VERSIONS[each].protocol,
   );
@@ -56,7 +56,7 @@ export function protocolsAt(own: ClusterVersion): Pick<Hello, 'version' | 'newes
 }
 
 /** The cluster version of the node that sent this hello; undefined if this program does not know it. */
-export function clusterVersionIn({ version }: Pick<Hello, 'version'>): ClusterVersion | undefined {
+export function clusterVersionIn({ version }: Pick<Hello, 'version'>): KnownVersion | undefined {
   return KNOWN_VERSIONS.find((each) => CLUSTER_VERSIONS[each].protocol === version);
 }
 

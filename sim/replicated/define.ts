@@ -11,7 +11,7 @@ import type { Answer, Request } from '../../core/replicated/protocol.js';
 import { isPartKey, type Stored } from '../../core/replicated/records.js';
 import type { Message, ReplicatedState } from '../../core/replicated/state.js';
 import type { Interrupted } from '../../core/replicated/time-limits.js';
-import { CLUSTER_VERSION, type ClusterVersion } from '../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION, PREVIOUS_VERSION } from '../../core/versions/cluster-version.js';
 import { LASTING_ONE_OF } from '../faults/lasting-of-servers.js';
 import { LASTING_PROFILE } from '../faults/lasting-storms.js';
 import { withoutLowDisk } from '../scenario/migrations/faults.js';
@@ -182,7 +182,7 @@ function foundersOf(node: number, nodes: number): ReplicatedState['founders'] {
 }
 
 const HOST: HostFacts = { clusterVersion: CLUSTER_VERSION, heap: { limitBytes: 1 << 30 }, leastLimitMs: 0 };
-const PENDING_HOST: HostFacts = { ...HOST, clusterVersion: (CLUSTER_VERSION - 1) as ClusterVersion };
+const PENDING_HOST: HostFacts = { ...HOST, clusterVersion: PREVIOUS_VERSION };
 
 /** One turn in this many runs out of time after its first command. */
 const SHORT_TURNS = 8;

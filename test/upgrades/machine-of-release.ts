@@ -28,7 +28,7 @@ function withConverters(code: Code): Code {
 /** @param clusterVersion an earlier one than that of the release stands for a pending upgrade. */
 export async function clustersOfRelease(
   release: ReleaseNumber,
-  clusterVersion: ClusterVersion = release,
+  clusterVersion: ReleaseNumber = release,
 ): Promise<(system: unknown, tuning?: Partial<Tuning>) => OldCluster> {
   const old = await importRelease<{ createReplicatedMachine: typeof createReplicatedMachine }>(
     release,
@@ -36,7 +36,7 @@ export async function clustersOfRelease(
   );
   return (system, tuning = {}) => {
     const options: NodeOptions = {
-      host: hostAt(clusterVersion),
+      host: hostAt(clusterVersion as ClusterVersion),
       create: (node) =>
         old.createReplicatedMachine(release === 6 ? { ...node, code: withConverters(node.code) } : node),
     };

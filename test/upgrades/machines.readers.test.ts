@@ -103,7 +103,7 @@ describe('the commands in a log of release 0.5.0', () => {
 
   it('are skipped if they follow an entry with results', () => {
     const cluster = upgradingFromFirst(map);
-    cluster.begin({ host: { clusterVersion: 7 } });
+    cluster.begin({ host: { clusterVersion: 7 as never } });
     cluster.run(5);
     cluster.stop(1);
     cluster.run(5_000, () => cluster.leader() > 0);

@@ -37,7 +37,6 @@ import { FINISHING_ALARM, finishLater, withUnfinished } from '../finishing.js';
 import { withHolding } from '../holdings.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { isLastRelease } from '../operation-kinds.js';
-import { commitsInOneRound } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { basisOf, groupView, hasRecentIndex, isHosted, mapOf } from '../views.js';
 import { refuse, tell, tooLate, wishOf } from './answers.js';
@@ -84,7 +83,11 @@ export function answered(turn: Turn, own: Coordinator, session: string, reply: A
   if (hasReleasedLocks(radixGet(own.sessions, number) as SessionState)) lockedTooLate(turn, reply);
   const { asker, answer } = reply;
   const { reason } = answer;
-  if (answer.family === 'transaction' && answer.blockerAnchor !== undefined && commitsInOneRound(turn))
+  if (
+    answer.family === 'transaction' &&
+    answer.blockerAnchor !== undefined &&
+    turn.options.oneRoundCommits === 1
+  )
     own.contendedUntil = monotonicMs(turn.now.monotonic + CONTENDED_MS);
   const told: Told = {
     type: 'Told',
@@ -133,7 +136,7 @@ export function step(
     now: turn.now,
     partitions: turn.options.partitions,
     map: mapVersion(map) === 0 ? undefined : map,
-    oneRoundCommits: commitsInOneRound(turn) && turn.now.monotonic >= (own.contendedUntil ?? 0),
+    oneRoundCommits: turn.options.oneRoundCommits === 1 && turn.now.monotonic >= (own.contendedUntil ?? 0),
     validatesExpiry: isEnabled(turn, 'validatedExpiry'),
     observesBuckets: isEnabled(turn, 'bucketObservations'),
     limits: turn.limits,

@@ -27,7 +27,6 @@ import { isEnabled } from '../../versions/cluster-version.js';
 import { newNumber, setAlarm } from '../alarms.js';
 import { joinsWrites, mayJoin } from '../joinable.js';
 import { newTimestamp } from '../outbox.js';
-import { commitsInOneRound } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { hasRecentIndex, mapOf } from '../views.js';
 import { beginAgain, firstEvaluation } from './effects.js';
@@ -106,7 +105,7 @@ function evaluate(
       return true;
     }
   }
-  const isOneRound = commitsInOneRound(turn) && mayTakeOneRound(parts, turn.limits);
+  const isOneRound = turn.options.oneRoundCommits === 1 && mayTakeOneRound(parts, turn.limits);
   const input: CommitInput = {
     // This commit writes a transaction record, which needs an id that is never used again, even if the clock goes back.
     transaction: transactionIdOf(stamp, `${turn.incarnation}.s${newNumber(own)}`),

@@ -239,11 +239,12 @@ it.each([false, true])(
   'a parent does not cancel a run that a client has started (under release 0.4.0: %s)',
   (isOld) => {
     const { parentOf, inner, tell } = family();
-    inner.ask({ start: { month: 1, rounds: 1 } });
+    const input = { month: 1, rounds: isOld ? 0 : 1 };
+    inner.ask({ start: input });
     const { isIndependent: _, ...state } = inner.state();
     if (isOld) inner.record = { ...inner.record, state: dataCodec().encode({ ...state, rules: 2 }) };
 
-    const outer = tell(parentOf('1', { month: 1, rounds: 1 }), { cancel: '' });
+    const outer = tell(parentOf('1', input), { cancel: '' });
 
     expect([outer.state().status, inner.state().isCancelling]).toEqual(['cancelled', undefined]);
   },

@@ -22,8 +22,9 @@ function start(code: unknown, input: unknown = 0) {
       runs += 1;
       const ids = idPrefix(ZERO_TIMESTAMP, runs);
       const record = handleMessage(run.code, run.record, { id: 'w', message, wallMs: runs, ids, ...more });
-      if (record.error === '') run.record = record;
-      return record.error;
+      const error = record.failure ?? record.error;
+      if (error === '') run.record = record;
+      return error;
     },
     answer(effect: string, value: unknown): string {
       const open = run.record.outbox?.find(({ to }) => to === effect);

@@ -146,20 +146,21 @@ it('a node that cannot reach the leader stays ready and up to date, and serves r
   expect(cluster.node(1).group()).toMatchObject({ leader: SICK, term, keys: 1 });
 });
 
-it.each([
-  ['by default', {}, 30],
-])('idle nodes with many partitions send few probes, %s', (_, options, count) => {
-  const cluster = start({ partitions: 12, ...options });
-  let probes = 0;
+it.each([['by default', {}, 30]])(
+  'idle nodes with many partitions send few probes, %s',
+  (_, options, count) => {
+    const cluster = start({ partitions: 12, ...options });
+    let probes = 0;
 
-  cluster.pass(1_000, ({ message }) => {
-    const inner = message.type === 'MemberMessage' ? message.message : message;
-    probes += Number(inner.type === 'HealthProbe');
-    return true;
-  });
+    cluster.pass(1_000, ({ message }) => {
+      const inner = message.type === 'MemberMessage' ? message.message : message;
+      probes += Number(inner.type === 'HealthProbe');
+      return true;
+    });
 
-  expect(probes).toBe(count);
-});
+    expect(probes).toBe(count);
+  },
+);
 
 it('a detour within a detour is malformed', () => {
   const ends = { type: 'Detour', from: nodeId(1), to: nodeId(2) } as const;

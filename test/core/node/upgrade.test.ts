@@ -2,14 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { nodeId } from '../../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand } from '../../../core/messages/admin.js';
-import { CLUSTER_VERSION_RECORD, hasFeature, type Feature } from '../../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION_RECORD, hasFeature } from '../../../core/versions/cluster-version.js';
 import { convertedVersion } from '../../../core/versions/migrations/converted-version.js';
 import type { Stored } from '../../../core/messages/disk.js';
-import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
-import { SessionCode } from '../../../core/transactions/calls.js';
-import { setFor } from './operations.js';
-import { effectsOf, groupOf, set, startCluster, type InFlight, type TestCluster } from './support.js';
+import { groupOf, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
 const CURRENT = { meta: true, checksIdentity: true, partitions: 1 };
 const PENDING = { ...CURRENT, clusterVersion: 8 } as const;

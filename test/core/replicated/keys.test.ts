@@ -5,7 +5,7 @@ import type { Request } from '../../../core/replicated/protocol.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { ALL, done, handCluster, hostAt, map, restart, type Cluster } from './cluster.js';
 
-const clusterAt = (version: 6 | 8 | 9, tuning = {}) => handCluster(map, tuning, 3, { host: hostAt(version) });
+const clusterAt = (version: 8 | 9, tuning = {}) => handCluster(map, tuning, 3, { host: hostAt(version) });
 const asField = (key: string, value: number) => ({ command: ['a', value], idempotencyKey: key });
 const asHeader = (header: string, value: number) => ({ ...asField(`${header} ${value}`, value), header });
 const from = (user: string, request: object) => ({ ...request, caller: { user } }) as Request;
@@ -47,7 +47,7 @@ describe.each([
   });
 
   it('that was stored without its user still holds', () => {
-    const cluster = clusterAt(6);
+    const cluster = clusterAt(8);
     cluster.ask(from('app', keyed('k', 1)));
 
     finalize(cluster);
@@ -67,7 +67,7 @@ describe.each([
   });
 
   it('keeps its user through a follower that has not heard of it', () => {
-    const cluster = clusterAt(6);
+    const cluster = clusterAt(8);
     finalize(cluster, [1]);
 
     const answers = [2, 1].map((node) => cluster.ask(from('app', keyed('k', 1)), node));

@@ -42,36 +42,33 @@ function nodeAt(version: ClusterVersion) {
 }
 
 it('a node takes no message of a finalized peer before its own folder has the version', async () => {
-  const node = nodeAt(6);
+  const node = nodeAt(8);
   node.receive('old');
 
-  node.greet(7, true);
-  node.greet(7, true);
+  node.greet(9, true);
+  node.greet(9, true);
   node.receive('early');
   await node.endWrite();
   node.receive('new');
 
-  expect(node.events).toEqual(['got old', 'hello at 7', 'new connections', 'machine at 7', 'got new']);
+  expect(node.events).toEqual(['got old', 'hello at 9', 'new connections', 'machine at 9', 'got new']);
   expect(node.finalize).toHaveBeenCalledOnce();
 });
 
 it('a node whose folder cannot be written stops, and announces nothing', async () => {
-  const node = nodeAt(6);
+  const node = nodeAt(8);
 
-  node.greet(7, true);
+  node.greet(9, true);
   await node.endWrite(new Error('no space'));
   node.receive('new');
 
   expect(node.events).toEqual(['the cluster version cannot be stored: no space']);
 });
 
-it.each<[string, ClusterVersion, boolean]>([
-  ['whose folder 0.5.0 has converted', 6, true],
-  ['that began with an empty folder', 7, false],
-])('a node does not follow a peer %s', async (_, theirs, isUpgraded) => {
-  const node = nodeAt(5);
+it('a node does not follow a peer that began with an empty folder', async () => {
+  const node = nodeAt(8);
 
-  node.greet(theirs, isUpgraded);
+  node.greet(9, false);
   await node.endWrite();
 
   expect(node.finalize).not.toHaveBeenCalled();

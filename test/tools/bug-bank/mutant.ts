@@ -19,7 +19,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'rolldown/utils';
-import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
+import { PREVIOUS_VERSION } from '../../../core/versions/cluster-version.js';
 import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/simulator/sweep/engine.js';
 import { scenarioOf } from '../../../sim/index.js';
 import type { RaftBound } from '../../../sim/store/models/raft/raft-model.js';
@@ -52,8 +52,6 @@ export interface Mutant {
   readonly edits: readonly Edit[];
   /** The profile in which it is hunted, or `entities`, `workflows`, `upgrades` or `runtime` for their systems; the default sweep of the store when absent. */
   readonly profile?: string;
-  /** Under `upgrades`: the cluster version of the release that is upgraded. By default that of the newest release. */
-  readonly release?: number;
 }
 
 /** Whether it is hunted in the default sweep of another system than the store. */
@@ -83,12 +81,12 @@ export async function hunt(
   mutant: Mutant,
   { seeds, guided = false, limitMs = TIMEOUT_MS }: Hunt,
 ): Promise<Found | undefined> {
-  const { profile = ALL_PROFILES, release = CLUSTER_VERSION - 1 } = mutant;
+  const { profile = ALL_PROFILES } = mutant;
   // An unknown profile must throw here. In the mutant, the exception would count as a find.
   if (!hasOwnSystem(mutant)) scenarioOf(profile, 1);
   const folder = profile === 'runtime' ? writeWithRuntime(mutant.edits) : writeMutant(mutant.edits);
   try {
-    const order = { profile, release, guided, from: seeds[0], seeds: seeds.length };
+    const order = { profile, guided, from: seeds[0], seeds: seeds.length };
     return await runSeeds(folder, JSON.stringify(order), seeds, limitMs);
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -249,7 +247,7 @@ import { runSweep } from './${SWEEP}/sweep.js';
 import { keyValueSystem, scenarioOf } from './sim/index.js';
 import { breachByThrow, breachOf } from './${BREACH}.js';
 const say = (line) => process.stdout.write(JSON.stringify(line) + '\\n');
-const { profile, release, guided, from, seeds } = JSON.parse(process.argv[2]);
+const { profile, guided, from, seeds } = JSON.parse(process.argv[2]);
 const tried = profile === 'entities'
   ? (await import('./${ENTITY_SYSTEM}.js')).system
   : profile === 'workflows'
@@ -257,7 +255,7 @@ const tried = profile === 'entities'
   : profile === 'runtime'
   ? await (await import('./${RUNTIME}/store/simulated/runtime-system.js')).runtimeSystem()
   : profile === 'upgrades'
-  ? (await import('./${UPGRADES}/system.js')).upgradeSystem(await (await import(${RELEASES})).loadRelease(release))
+  ? (await import('./${UPGRADES}/system.js')).upgradeSystem(await (await import(${RELEASES})).loadRelease(${PREVIOUS_VERSION}))
   : { ...keyValueSystem(), storm: (seed) => scenarioOf(profile, seed) };
 const used = () => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
 const FOUND = Symbol();

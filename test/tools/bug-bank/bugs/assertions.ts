@@ -39,18 +39,7 @@ export const ASSERTIONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/check/isolation/cycle-search.ts', "rule === 'nonadjacent' && isCut", 'false'),
     ),
   ],
-  'test/core/node/ranges.test.ts': [
-    bug(
-      'undo-cause-too-early',
-      'the map names the cause of an undone move before the upgrade is finalized',
-      edit('core/actors/ranges/mover.ts', "isEnabled(turn, 'undoCauses') && ", ''),
-    ),
-    bug(
-      'undo-cause-of-old-map',
-      'a move that an earlier release has undone counts as a failed transfer',
-      edit('core/actors/ranges/commands.ts', 'move.reason.startsWith(NOT_QUIET)', 'false'),
-    ),
-  ],
+  'test/core/node/ranges.test.ts': [],
   'test/runtime-node/simulator/programs/all-failures.test.ts': [
     bug(
       'emitter-by-text',

@@ -1,6 +1,6 @@
 /** Mistakes in the blocks of superseded versions, and in their cleaning. */
 
-import { bugsOf, edit, inUpgradeTo, under, type Bug } from './bug.js';
+import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const ARCHIVING = 'core/partition/mvcc/archiving.ts';
 const BLOCKS = 'core/partition/mvcc/version-blocks.ts';
@@ -136,18 +136,6 @@ export const VERSION_BLOCKS: readonly Bug[] = [
       'core/actors/background-writer/snapshot-receiving.ts',
       'reference === undefined ?',
       'reference === undefined || at >= 0 ?',
-    ),
-  ),
-  inUpgradeTo(
-    3,
-    bugsOf('upgrades')(
-      'blocks-before-finalization',
-      'a leader begins to use blocks while the upgrade is pending',
-      edit(
-        'core/actors/consensus/proposals.ts',
-        "isEnabled(turn, 'versionBlocks')",
-        "isEnabled(turn, 'entities')",
-      ),
     ),
   ),
 ];

@@ -50,11 +50,6 @@ export function under(
   return { ...mistake, profile };
 }
 
-/** A mistake in a feature of this cluster version shows only in an upgrade from the release before it. */
-export function inUpgradeTo(version: number, mistake: Bug): Bug {
-  return { ...under('upgrades', mistake), release: version - 1 };
-}
-
 /** Makes the entries of one category. */
 export function bugsOf(category: Category): (id: string, name: string, ...edits: readonly Edit[]) => Bug {
   return (id, name, ...edits) => ({ id, name, category, edits });

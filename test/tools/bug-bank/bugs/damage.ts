@@ -13,12 +13,11 @@ export const DAMAGE_REPAIR: readonly Bug[] = [
   bug(
     'damage-not-asked-for',
     'a replica never asks for a damaged record',
-    edit(REPAIR, "if (!isEnabled(turn, 'repair')) return;", 'if (failures > 0) return;'),
-  ),
-  bug(
-    'repair-before-finalize',
-    'a replica asks an earlier release for a record',
-    edit(REPAIR, "if (!isEnabled(turn, 'repair')) return;", 'if (failures < 0) return;'),
+    edit(
+      REPAIR,
+      'if (peer !== view.raft.self) sendAtOnce(turn, peer, repairMessage(ask));',
+      'if (peer < 0) sendAtOnce(turn, peer, repairMessage(ask));',
+    ),
   ),
   bug(
     'stop-counts-on-lost-state',

@@ -403,7 +403,11 @@ export const ENTITIES: readonly Bug[] = [
   bug(
     'entity-compared-after-schema',
     'a repeated message is compared after its schema has added defaults',
-    edit('core/actors/hosted.ts', "!isEnabled(turn, 'sentDigests')", 'true'),
+    edit(
+      'core/actors/hosted.ts',
+      'digestOfMessage(entity, operation.message)',
+      'digestOfMessage(entity, message)',
+    ),
   ),
   bug(
     'entity-schema-ignored',

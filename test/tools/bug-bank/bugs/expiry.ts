@@ -25,7 +25,7 @@ export const EXPIRY: readonly Bug[] = [
   bug(
     'extension-without-timestamp',
     'a leader does not ask for the time of an extension',
-    edit('core/actors/consensus/proposals.ts', "extend && hasFeature(state, 'validatedExpiry')", 'false'),
+    edit('core/actors/consensus/proposals.ts', "isEnabled(turn, 'validatedExpiry')", 'false'),
   ),
   bug(
     'commit-overlooks-expiry',

@@ -90,11 +90,6 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       edit(OF_STORE, ' || hasEphemeral(stored)', ''),
     ),
     bug(
-      'health-too-early',
-      'nodes probe before the upgrade is finalized',
-      edit(OF_STORE, " || !isEnabled(turn, 'nodeHealth')", ''),
-    ),
-    bug(
       'health-overload-unheard',
       "the host's report of overload is ignored",
       edit(OF_STORE, 'state.isOverloaded === true || ', ''),

@@ -18,11 +18,6 @@ export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
       'a node that began empty finalizes a pending cluster',
       edit(UPGRADE, 'hello.isUpgraded === true && ', ''),
     ),
-    bug(
-      'converted-node-is-followed',
-      'a folder that 0.5.0 converted ends the way back for the others',
-      edit(UPGRADE, ' && theirs >= FIRST_FINALIZED', ''),
-    ),
   ],
   'test/core/machine/list-records.test.ts': [
     bug(
@@ -68,23 +63,7 @@ export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/host-facts.ts', 'fullAtBytes ?? stateBytes', 'stateBytes'),
     ),
   ],
-  'test/core/node/ended-runs.test.ts': [
-    bug(
-      'pending-upgrade-removes-runs',
-      'a shorter `keepMs` removes runs while the cluster can still go back',
-      edit('core/actors/entities/running.ts', " || !isEnabled(turn, 'laterKeepMs')", ''),
-    ),
-    bug(
-      'ended-runs-searched-early',
-      'a later `keepMs` needs a restart after the upgrade',
-      edit('core/actors/entities/ended-runs.ts', "!isEnabled(turn, 'laterKeepMs')", 'false'),
-    ),
-    bug(
-      'pending-timer-stays',
-      'a run keeps the timer of an earlier `keepMs` after the upgrade',
-      edit('core/actors/entities/ended-runs.ts', 'beganPending || ', ''),
-    ),
-  ],
+  'test/core/node/ended-runs.test.ts': [],
   'test/runtime-node/transport/refusal.test.ts': [
     bug(
       'one-stranger-unreadies-all',
@@ -92,11 +71,5 @@ export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/transport/refusal.ts', 'refusals.length > accepting', 'refusals.length > 0'),
     ),
   ],
-  'test/upgrades/machines.long.test.ts': [
-    bug(
-      'pending-folder-gets-entries',
-      'release 0.4.0 finds its lists empty after a downgrade',
-      edit('runtime-node/machines/hosting.ts', 'LISTS_BY_ENTRY_FROM = 6', 'LISTS_BY_ENTRY_FROM = 0'),
-    ),
-  ],
+  'test/upgrades/machines.long.test.ts': [],
 };

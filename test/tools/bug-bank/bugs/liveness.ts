@@ -173,8 +173,8 @@ export const LIVENESS: readonly Bug[] = [
     'nodes do not probe each other, so a sick one keeps leading and a cut link has no detour',
     edit(
       'core/actors/membership/node-health.ts',
-      'options.sendsNoProbes === true ||',
-      'options.sendsNoProbes !== false ||',
+      'options.sendsNoProbes === true',
+      'options.sendsNoProbes !== false',
     ),
   ),
 ];

@@ -196,11 +196,6 @@ export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/node/one-round-commits.test.ts': [
     bug(
-      'one-round-ungated',
-      'commits take one round during an upgrade',
-      edit('core/actors/previous-release.ts', " && isEnabled(turn, 'oneRoundCommits')", ''),
-    ),
-    bug(
       'rider-blocks-others',
       'a blocked commit waits for the rider of another node',
       edit(RESOLVER, 'isUrgent ?', 'isAwaited ?'),

@@ -94,7 +94,7 @@ export const AGEING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'history-stays-in-memory',
       'finished history is not evicted',
-      edit(ROUNDS, "isEnabled(turn, 'deadEntries')", 'false'),
+      edit(ROUNDS, 'leafFor(root, afterPagesOf(smallestKey(leaf))) !== leaf', 'false'),
     ),
     bug(
       'history-leaves-half-full',

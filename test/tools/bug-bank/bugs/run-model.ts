@@ -122,7 +122,7 @@ export const RUN_HOSTING: readonly Bug[] = [
   bug(
     'run-sent-key-by-time',
     'a run whose start is delivered again after a restore has other keys',
-    edit('core/workflows/run.ts', 'origin ?? originOfMessage(host.sentAs, host.rules.derivesKeys)', 'origin'),
+    edit('core/workflows/run.ts', 'origin ?? originOfMessage(host.sentAs)', 'origin'),
   ),
   bug(
     'run-removed-child-started-again',
@@ -143,11 +143,6 @@ export const RUN_HOSTING: readonly Bug[] = [
     'run-repeated-step-renamed',
     'a step that begins again gets the key that new code names',
     edit('core/workflows/steps.ts', 'step.startedAt === undefined && namesItsKey', 'namesItsKey'),
-  ),
-  bug(
-    'effect-named-key-while-pending',
-    'a call gets a named key while an old leader may still take over',
-    edit('core/machine/named-key.ts', 'if (!isEnabled) throw', 'if (isEnabled === null) throw'),
   ),
   bug(
     'effect-loser-not-aborted',

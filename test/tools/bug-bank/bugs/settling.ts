@@ -25,7 +25,7 @@ export const SETTLING: readonly Bug[] = [
   bug(
     'lease-from-settling',
     'the time to live that a transaction gives counts from its settling',
-    edit(LEASES, "givesLeases(work.writes) && isEnabled(turn, 'leasesFromPrepare')", 'false'),
+    edit(LEASES, 'givesLeases(work.writes)', 'false'),
   ),
   bug(
     'lease-start-forgotten',
@@ -65,11 +65,6 @@ export const SETTLING_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
       'paged-lease-from-later-mark',
       'a paged lease of a transaction counts from the start of a later lease',
       edit('core/leases/paged-leases.ts', 'if (next.atMs <= mark.atMs) return paged;', 'return paged;'),
-    ),
-    bug(
-      'leases-from-prepare-too-early',
-      'a command starts leases at the prepare before the upgrade is finalized',
-      edit(LEASES, " && isEnabled(turn, 'leasesFromPrepare')", ''),
     ),
   ],
 };

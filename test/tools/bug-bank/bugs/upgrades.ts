@@ -1,19 +1,16 @@
 /** Mistakes in upgrades. They are hunted in clusters that mix a release with the current code. */
 
-import { bugsOf, edit, inUpgradeTo, under, type Bug } from './bug.js';
+import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const bug = bugsOf('upgrades');
 
 const UPGRADE = 'core/actors/membership/upgrade.ts';
 
 export const UPGRADES: readonly Bug[] = [
-  inUpgradeTo(
-    4,
-    bug(
-      'features-before-finalizing',
-      'a node uses the features of the new cluster version while the upgrade is pending',
-      edit('core/versions/cluster-version.ts', 'isInVersion(versionInUse(membership), feature)', 'true'),
-    ),
+  bug(
+    'features-before-finalizing',
+    'a node uses the features of the new cluster version while the upgrade is pending',
+    edit('core/versions/cluster-version.ts', 'isInVersion(versionInUse(membership), feature)', 'true'),
   ),
   bug(
     'finalizing-not-stored',

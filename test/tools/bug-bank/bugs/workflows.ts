@@ -10,8 +10,8 @@ export const WORKFLOWS: readonly Bug[] = [
     'an error of a workflow fails its message, and not its run',
     edit(
       'core/workflows/advance.ts',
-      '    if (throws || !host.hasRows) throw error;\n    return fail',
-      '    if (host !== null) throw error;\n    return fail',
+      '    if (throws) throw error;\n    return fail',
+      '    if (handling !== null) throw error;\n    return fail',
     ),
   ),
   bug(
@@ -78,11 +78,7 @@ export const WORKFLOWS: readonly Bug[] = [
   bug(
     'run-key-of-leader',
     'the key of an effect depends on the leader',
-    edit(
-      'core/workflows/steps.ts',
-      '!isEffect(wanted.to) || !host.hasRows',
-      '!isEffect(wanted.to) || host.hasRows',
-    ),
+    edit('core/workflows/steps.ts', 'if (!isEffect(wanted.to)) {', 'if (wanted.to !== null) {'),
   ),
   bug(
     'run-child-of-earlier-run',
