@@ -164,22 +164,13 @@ long.it.each([
   },
 );
 
-long.it.each([6, 7] as const)(
-  'a recording of a replicated service at cluster version %i shows its events',
-  async (release) => {
-    const cluster = await machineCluster('replicated.mjs', { founders: 1, args: ['--record'] });
-    await cluster.restart([1], release);
-    await cluster.ask(1, { command: { number: 4711 } });
-    await cluster.stop(1);
+long.it('a recording of a replicated service that no longer replays names the release for it', async () => {
+  const cluster = await machineCluster('replicated.mjs', { founders: 1, args: ['--record'] });
+  await cluster.restart([1], 6);
+  await cluster.ask(1, { command: { number: 1 } });
+  await cluster.stop(1);
 
-    const { text } = await run([
-      'replay',
-      `${cluster.folderOf(1)}-recording`,
-      '--system',
-      cluster.file,
-      '--all',
-    ]);
+  const { text } = await run(['replay', `${cluster.folderOf(1)}-recording`, '--system', cluster.file]);
 
-    expect(text).toContain('4711');
-  },
-);
+  expect(text).toContain('Use the code that recorded it (version 0.5.0)');
+});
