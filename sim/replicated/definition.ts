@@ -223,7 +223,7 @@ export function codeOf(definition: AnyDefinition): TestedCode {
   };
 }
 
-/** A third argument would reach the optional parameters of programs of release 0.5.0. No read of theirs could return a function. */
+/** A read gets the time through a function that it returns. A third argument would reach its optional parameters. */
 function withTime(
   read: (state: OpenState, input: never) => unknown,
 ): (state: OpenState, input: unknown, context: object) => unknown {
