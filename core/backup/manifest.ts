@@ -15,7 +15,7 @@ import { BackupError } from './outcome.js';
 
 /** The newest format. */
 export const BACKUP_FORMAT: number = CLUSTER_VERSIONS[CLUSTER_VERSION].backupFormat;
-/** Format 2 only adds `keySpaces`, so a backup without registered key spaces is written as format 1. */
+/** Format 2 only adds `keySpaces`, so its release wrote a backup without registered key spaces as format 1. */
 const FORMAT_WITH_KEY_SPACES = 2;
 const FORMAT_WITH_PACKING = 3;
 

@@ -32,7 +32,7 @@ import { REQUIRED_OF_PROCESS, type ProcessOptions } from './process-options.js';
 import { hostOptions, problemWithHostSettings, replicatedTuningOf } from './settings.js';
 import { upgradeRoutes } from './upgrade-routes.js';
 import { createMachineUpgrade } from './upgrade.js';
-import { withWholeLists } from './whole-lists.js';
+import { withWholeLists } from './migrations/whole-lists.js';
 import { refuseUnknown, REQUIRED } from '../../core/machine/known-options.js';
 import { stallFamilies } from '../host/common-metrics.js';
 import { createWriteWait } from './write-wait.js';

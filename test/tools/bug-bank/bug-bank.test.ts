@@ -19,6 +19,7 @@ import { MIGRATIONS } from './bugs/migrations.js';
 import { REPLICATED } from './bugs/replicated.js';
 import { REPLICATED_GROWTH } from './bugs/replicated-growth.js';
 import { REPLICATED_OPERATION } from './bugs/replicated-operation.js';
+import { STORE_READERS } from './bugs/store-readers.js';
 import { REPLICATED_READERS } from './bugs/replicated-readers.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
@@ -80,6 +81,7 @@ const ALL = [
     REPLICATED_GROWTH,
     REPLICATED_OPERATION,
     REPLICATED_READERS,
+    STORE_READERS,
     STOPPING_REQUESTS,
     SUPERVISION,
     SETTLING_BY_TEST,

@@ -3,9 +3,9 @@
  * itself, and expects each list under the key of its field. So the host joins them before the start.
  */
 
-import { entryKey, joinLists, withoutPlace } from '../../core/machine/list-records.js';
-import type { StorageChange, StoredRecord } from '../../core/machine/machine.js';
-import type { StoragePort } from '../host/host.js';
+import { entryKey, joinLists, withoutPlace } from '../../../core/machine/list-records.js';
+import type { StorageChange, StoredRecord } from '../../../core/machine/machine.js';
+import type { StoragePort } from '../../host/host.js';
 
 interface Data {
   readonly stored: readonly StoredRecord<unknown>[];

@@ -1,0 +1,123 @@
+/** Mistakes in converting and reading what earlier releases have stored. Each is listed under its test. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('upgrades');
+const CONVERTED = 'core/versions/migrations/converted-version.ts';
+const OLDER = 'runtime-node/storage/migrations/older-version.ts';
+const OLD_LOG = 'runtime-node/storage/migrations/log-in-database.ts';
+const PEERS = 'runtime-node/upgrades/peer-versions.ts';
+
+export const STORE_READERS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/core/node/upgrade.test.ts': [
+    bug(
+      'first-version-forgotten',
+      'a converted folder forgets that its cluster began at the first version',
+      edit(CONVERTED, 'ofFormat > FIRST_CLUSTER_VERSION', 'true'),
+    ),
+    bug(
+      'first-version-rule-lost',
+      'the entries of the first version archive revisions by the newest rule',
+      edit('core/actors/consensus/applying.ts', 'entry.isUpgraded !== true &&', 'false &&'),
+    ),
+  ],
+  'test/runtime-node/store/storage/upgrade.test.ts': [
+    bug(
+      'old-log-not-copied',
+      'the log of the first release is deleted without a copy',
+      edit(OLD_LOG, 'if (changes.length > 0) yield changes;', ''),
+    ),
+    bug(
+      'version-key-of-user',
+      "a user's machine raises the format of its folder with a key",
+      edit('runtime-node/storage/open.ts', 'options.storesVersion === true &&', ''),
+    ),
+  ],
+  'test/runtime-node/store/storage/format-8.long.test.ts': [
+    bug(
+      'old-records-not-read',
+      'the records that an earlier release has left in LevelDB are not found',
+      edit(
+        'runtime-node/storage/filed-records.ts',
+        'place.file === removedFile) return own;',
+        'place.file === removedFile) return undefined;',
+      ),
+    ),
+  ],
+  'test/upgrades/conversion-crashes.long.test.ts': [
+    bug(
+      'format-before-version',
+      'a crash leaves a folder of the first release with the new format, but without its version',
+      edit(OLD_LOG, '.put(key, sealRecord(key, bytes))', ''),
+    ),
+    bug(
+      'conversion-not-repeated',
+      'a crash between the format and the record leaves the folder without its version',
+      edit(OLDER, 'formatFile.raiseBeforeRecord(', 'formatFile.raise('),
+    ),
+    bug(
+      'half-moved-log-is-used',
+      'a start uses a log that a crash has left half copied',
+      edit(
+        'runtime-node/storage/claim.ts',
+        'return moveLogToFiles(database, folder, ofDatabase, options);',
+        'return { identity, log };',
+      ),
+    ),
+  ],
+  'test/upgrades/old-peers.long.test.ts': [
+    bug(
+      'converts-beside-old-peer',
+      'a node converts its folder while an old peer runs',
+      edit(OLDER, 'await beforeConversion?.(stored);', 'void beforeConversion;'),
+    ),
+    bug(
+      'later-member-not-asked',
+      'a node asks only the peers of its command line',
+      edit(PEERS, 'new Map([...known, ...peers])', 'new Map([...known.slice(0, 0), ...peers])'),
+    ),
+  ],
+  'test/core/partition/scan.test.ts': [
+    bug(
+      'old-scan-skips-dead',
+      'a scan in the log of release 0.1.0 ends at another key',
+      edit('core/partition/scan.ts', 'if (operation.countsDead)', 'if (operation.countsDead === null)'),
+    ),
+  ],
+  'test/core/collections/census.test.ts': [
+    bug(
+      'old-page-counts-as-dead',
+      'a page without a census counts as one without live keys',
+      edit(
+        'core/collections/census.ts',
+        '{ live: count, firstDeathMs: 0,',
+        '{ live: 0, firstDeathMs: count,',
+      ),
+    ),
+  ],
+  'test/upgrades/generated-workflows.long.test.ts': [
+    bug(
+      'old-run-gets-new-keys',
+      'a run of an earlier release derives its idempotency keys by the newest rule',
+      edit(
+        'core/workflows/keys.ts',
+        'origin === undefined ? rules === 3 : origin.startsWith(BY_REQUEST)',
+        'origin !== null || rules === 3',
+      ),
+    ),
+  ],
+  'test/upgrades/folders-and-backups.long.test.ts': [
+    bug(
+      'old-backup-refused',
+      'a backup of the first format is refused',
+      edit('core/backup/manifest.ts', 'format < 1 ||', 'format < 3 ||'),
+    ),
+  ],
+  'test/runtime-node/store/security/secret-files.test.ts': [
+    bug(
+      'former-keys-not-tried',
+      'a backup that is encrypted with a comment does not open',
+      edit('runtime-node/store/backups/packing.ts', ', ...(formerKeys?.encryptionKeys ?? [])]', ']'),
+    ),
+  ],
+};
