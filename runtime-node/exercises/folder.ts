@@ -1,8 +1,8 @@
 /** Finds an exercise: in a teacher's file or folder, or among those of this package. */
 
 import { readdirSync, statSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
+import { packageFolder } from '../support/package-folder.js';
 import { importFile } from '../modules/load-module.js';
 import type { Exercise } from './exercise.js';
 
@@ -12,14 +12,9 @@ export const HANDED_OUT = { task: 'task.md', exercise: 'exercise.ts', skeleton: 
 /** A folder beside those of the exercises, for the code that they share. A student gets the files of it that an exercise imports. */
 export const GIVEN = 'given';
 
-/** The folder of this package. */
-export function packageRoot(): string {
-  return dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
-}
-
 /** The folders by the names of their exercises, the easiest first. A folder's name begins with its place in the course. */
 export function shippedExercises(): ReadonlyMap<string, string> {
-  const all = join(packageRoot(), 'runtime-node/examples/exercises');
+  const all = join(packageFolder(), 'runtime-node/examples/exercises');
   return new Map(
     readdirSync(all)
       .filter((folder) => /^\d+-/.test(folder))

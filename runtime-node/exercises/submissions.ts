@@ -18,7 +18,7 @@ import {
   type Stats,
 } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
-import { packageRoot } from './folder.js';
+import { packageFolder } from '../support/package-folder.js';
 
 /** An entry of the teacher's folder: a student's folder, or a single file. */
 export interface Submission {
@@ -100,7 +100,7 @@ export function unpack({ student, path }: Submission, project: string): Unpacked
   }))
     if (!existsSync(join(project, name))) write(name, text);
   mkdirSync(join(project, 'node_modules'));
-  symlinkSync(packageRoot(), join(project, 'node_modules/wavetank'), 'junction');
+  symlinkSync(packageFolder(), join(project, 'node_modules/wavetank'), 'junction');
   return { solution };
 }
 

@@ -1,8 +1,9 @@
 /** The files of a new project. */
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
+import { packageFolder } from '../../support/package-folder.js';
+import { GOES_ON } from './init/goes-on.js';
 
 /** The export of each example. */
 export const EXAMPLES = {
@@ -33,15 +34,6 @@ export type Example =
 type Manifest = Readonly<
   Record<'engines' | 'dependencies' | 'devDependencies', Readonly<Record<string, string>>>
 >;
-
-/** The fields of a system that `init` and `new` write. */
-export const GOES_ON = `  keepGoing: true, // Reports each different failure, and not only the first.
-  // accept: { 'property: place': 'why this is no bug' }, // A report prints the line to paste.
-`;
-
-export function packageFolder(): string {
-  return dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
-}
 
 function read(file: string): string {
   return readFileSync(join(packageFolder(), file), 'utf8');

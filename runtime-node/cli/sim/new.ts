@@ -13,14 +13,14 @@ import { containerFiles, IN_CONTAINER } from './container-files.js';
 import { exerciseFiles, exerciseManifest } from './exercise-files.js';
 import {
   EXAMPLES,
-  packageFolder,
   POSTGRES_EXAMPLE,
   PROGRAMS_EXAMPLE,
   projectFiles,
   TICKETS_EXAMPLE,
   type Example,
 } from './new-files.js';
-import { npmAt } from './package-manager.js';
+import { packageFolder } from '../../support/package-folder.js';
+import { npmAt } from '../../modules/package-manager.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 
 type Files = Readonly<Record<string, string>>;

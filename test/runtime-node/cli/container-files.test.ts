@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { containerFiles, containerNotes } from '../../../runtime-node/cli/sim/container-files.js';
-import { packageManagerOf } from '../../../runtime-node/cli/sim/package-manager.js';
+import { packageManagerOf } from '../../../runtime-node/modules/package-manager.js';
 import { writeProject } from '../simulator/programs/projects.js';
 
 const filesAt = (folder: string, node?: string) =>

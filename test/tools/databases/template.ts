@@ -11,7 +11,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { packageFolder, projectFiles } from '../../../runtime-node/cli/sim/new-files.js';
+import { projectFiles } from '../../../runtime-node/cli/sim/new-files.js';
+import { packageFolder } from '../../../runtime-node/support/package-folder.js';
 
 /** The folder is removed afterwards. */
 export async function withTemplate<Result>(

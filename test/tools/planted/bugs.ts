@@ -2,7 +2,7 @@
 
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageFolder } from '../../../runtime-node/cli/sim/new-files.js';
+import { packageFolder } from '../../../runtime-node/support/package-folder.js';
 import { loadSystem } from '../../../runtime-node/systems/load-system.js';
 import { chooseVariant, type AnySystem } from '../../../sim/index.js';
 import { system as caspaxos } from '../../machines/caspaxos.js';

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageFolder } from '../../../runtime-node/cli/sim/new-files.js';
+import { packageFolder } from '../../../runtime-node/support/package-folder.js';
 
 const FILE = 'test/tools/planted/shares.csv';
 

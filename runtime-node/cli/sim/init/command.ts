@@ -12,7 +12,7 @@ import { wholeNumber } from '../../shared/arguments.js';
 import { printResult, withJsonOption, type JsonFlag } from '../../shared/json-option.js';
 import { refuse, refuseArguments } from '../../shared/refuse.js';
 import { CONTAINER_FILES, containerFiles, containerNotes, IN_CONTAINER } from '../container-files.js';
-import { packageManagerOf } from '../package-manager.js';
+import { packageManagerOf } from '../../../modules/package-manager.js';
 import { asTested, guessWithRequests } from './as-tested.js';
 import { fileNames, systemText, testCommand, testText } from './files.js';
 import { guessProject, type Choices } from './guess.js';

@@ -6,8 +6,8 @@
 import { inspect } from 'node:util';
 import { REQUESTS_FILE, SCHEMA_FILE } from '../../../simulator/requests/format.js';
 import { sealed, UNEDITED } from '../../../simulator/requests/seal.js';
-import { GOES_ON } from '../new-files.js';
-import type { PackageManager } from '../package-manager.js';
+import { GOES_ON } from './goes-on.js';
+import type { PackageManager } from '../../../modules/package-manager.js';
 import {
   ANY_ANSWER,
   envFilesOfSchema,

@@ -6,7 +6,7 @@ import { localFilesOf } from '../../../modules/local-imports.js';
 import { manifestIn } from '../../../modules/manifest.js';
 import type { Tested } from '../../../simulator/requests/format.js';
 import { decodeLeniently } from '../../../support/decode-text.js';
-import { packageManagerOf, type PackageManager } from '../package-manager.js';
+import { packageManagerOf, type PackageManager } from '../../../modules/package-manager.js';
 import { findEntry, type Entry } from './entry.js';
 import { isIgnored } from './own-files.js';
 import { notInstalled, type Fields } from './packages.js';

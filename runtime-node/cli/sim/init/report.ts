@@ -5,7 +5,7 @@ import { installedAt } from '../../../modules/manifest.js';
 import { quoted } from '../../../support/quoted.js';
 import { packageVersion } from '../../../support/version.js';
 import { ExitCode } from '../../shared/exit-codes.js';
-import { packageFolder } from '../new-files.js';
+import { packageFolder } from '../../../support/package-folder.js';
 import { MAX_REPLICAS, type Replicas } from './deployment/deployment.js';
 import { loadingOfSchema, type Guess } from './guess.js';
 import { OWN_ENTRY } from './own-entry.js';

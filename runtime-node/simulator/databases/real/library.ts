@@ -2,8 +2,8 @@
 
 import { spawnSync } from 'node:child_process';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
+import { packageFolder } from '../../../support/package-folder.js';
 import { Unavailable } from '../errors.js';
 import { addCached, digestOf, findCached } from './cache.js';
 
@@ -24,8 +24,7 @@ export interface Library {
 const PRELOAD: Library = { folder: 'databases/preload', user: 'a real database' };
 
 export function librarySources(library: Library = PRELOAD): readonly string[] {
-  const root = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
-  const folder = join(root, 'runtime-node/simulator', library.folder);
+  const folder = join(packageFolder(), 'runtime-node/simulator', library.folder);
   return readdirSync(folder)
     .toSorted()
     .map((name) => join(folder, name));

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { foldersFrom, manifestIn } from '../../modules/manifest.js';
+import { foldersFrom, manifestIn } from './manifest.js';
 
 const TOOLS = {
   pnpm: { locks: ['pnpm-lock.yaml'], add: 'pnpm add --save-dev', exec: 'pnpm exec' },
