@@ -9,6 +9,7 @@ import { entriesIn } from '../../../core/replicated/key-ranges.js';
 import { DEFAULT_LIMITS } from '../../../core/replicated/internal-limits.js';
 import { problemWithRequest } from '../../../core/replicated/protocol.js';
 import { changesBetween, collectUses, isConcerned } from '../../../core/replicated/uses.js';
+import { tagOf } from '../../../core/replicated/watches.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
 import { done, handCluster, isolate, restart, ALL, type Cluster } from './cluster.js';
@@ -152,7 +153,8 @@ it('a watch sees a value change back within one heartbeat', () => {
   cluster.run(500);
   cluster.ask({ command: ['other', 1] });
   cluster.ask({ command: ['a', 1] });
-  const answer = cluster.begin(watchOf(cluster, 'has', 'a'));
+  // The client has its tag from another leader, so this one keeps no watch of the read.
+  const answer = cluster.begin({ read: 'has', input: 'a', seen: tagOf(JSON.stringify(done(true))) });
   cluster.run(15);
 
   cluster.ask({ command: ['a'] });
