@@ -13,6 +13,7 @@ import { ownOverflow } from '../host/heap-overflow.js';
 import { heapFamilies, watchOwnHeap } from '../host/heap-watch.js';
 import { startHost } from '../host/host.js';
 import { systemCapture } from '../recorder/capture.js';
+import { sourceFor } from '../modules/trace-source.js';
 import { openRecorder } from '../recorder/recorder.js';
 import { warnOfOpenAdmin } from '../security/admin-guard.js';
 import { openSecurity } from '../security/security.js';
@@ -140,7 +141,8 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
     const clusterVersion = storage.clusterVersion ?? CLUSTER_VERSION;
     const hasWholeLists = hosting.hasWholeLists === true;
     const recorder =
-      options.record && (await openRecorder(systemCapture(name, voters.length, hasWholeLists), options));
+      options.record &&
+      (await openRecorder(systemCapture(name, voters.length, hasWholeLists), options, sourceFor));
     parts.add('recorder', recorder?.close);
     const onFatal = (reason: string): void => {
       recorder?.failed(reason);

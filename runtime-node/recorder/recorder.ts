@@ -9,8 +9,8 @@ import { join, resolve, sep } from 'node:path';
 
 import type { Machine, Step, Turn } from '../../core/machine/machine.js';
 import { DEFAULT_MIN_FREE_DISK_BYTES } from '../../core/machine/tunable.js';
+import type { SystemSource } from '../../sim/trace/record.js';
 import type { AnyEffect, AnyEvent } from '../../sim/trace/any-machine.js';
-import { sourceFor } from '../modules/trace-source.js';
 import type { Log } from '../support/log.js';
 import { StartRefused } from '../support/start-refused.js';
 import { packageVersion } from '../support/version.js';
@@ -51,6 +51,7 @@ const LONGEST_PAUSE_MS = 60_000;
 export async function openRecorder(
   capture: Capture,
   { cluster, node, dataFolder, log, tuning, record = {} }: RecordedServer,
+  sourceFor: (traceFile: string, systemFile: string | undefined) => { readonly source?: SystemSource },
 ): Promise<Recorder> {
   const { folder, ...limits } = settingsOf(record, dataFolder);
   const about = {

@@ -10,6 +10,7 @@ import { nodeOfMember } from '../../core/placement/member-id.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeOptions, ThreadedNodeOptions } from '../../core/settings/options.js';
 import type { Supervisor } from '../host/supervisor.js';
+import { sourceFor } from '../modules/trace-source.js';
 import { openRecorder, type Recorder } from '../recorder/recorder.js';
 import type { Security } from '../security/security.js';
 import type { ScrubbedData } from '../storage/open-data.js';
@@ -61,7 +62,7 @@ export async function openServerData(
   };
   warnOfOtherVoters(asked, nodeOptions, log);
   const capture = options.record && nodeCapture(nodeOptions, options.record.isRedacted === true);
-  const recorder = capture && (await openRecorder(capture, options));
+  const recorder = capture && (await openRecorder(capture, options, sourceFor));
   parts.add('recorder', recorder?.close);
   return { storage, stored, upgrade, nodeOptions, machineOptions: capture?.options ?? nodeOptions, recorder };
 }

@@ -53,11 +53,15 @@ let starts = 0;
 
 async function drive(folder: string, record: RecordOptions = {}): Promise<Driven> {
   const log = recordingLog();
-  const recorder = await openRecorder(systemCapture('counter', 1), {
-    ...loneOptions(folder),
-    log,
-    record: { folder, ...record },
-  });
+  const recorder = await openRecorder(
+    systemCapture('counter', 1),
+    {
+      ...loneOptions(folder),
+      log,
+      record: { folder, ...record },
+    },
+    () => ({}),
+  );
   onTestFinished(recorder.close);
   const machine = recorder.around(machineOf(counting));
   const given = { now: { monotonic: monotonicMs(0), wall: wallMs(0) }, entropy: 0 };

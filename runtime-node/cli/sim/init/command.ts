@@ -20,7 +20,8 @@ import { BUILD_NOTE, buildNext, builtConfigOf, usesNext } from './next-build.js'
 import { exists, moveAway, replace } from './old-files.js';
 import { askForEntry, completedEntry } from './own-entry.js';
 import { manifestOf, namesIn, readProject, textIn } from './project.js';
-import { headlineOf, installCommands, reasonsOf, reportTrial, setExitCode, trialLines } from './report.js';
+import { setExitCode } from './exit-code.js';
+import { headlineOf, installCommands, reasonsOf, reportTrial, trialLines } from './report.js';
 import { filesOf, outsideHostsOf, reasonsOfRequests, testedBefore, type Requests } from './request-files.js';
 import { askOnTerminal, asksToRecord, gatherRequests, type RequestFlags } from './requests.js';
 import { RUNNERS } from './runner.js';

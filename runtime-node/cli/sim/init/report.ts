@@ -4,7 +4,6 @@ import { many, oneLine } from '../../../../sim/story/rows.js';
 import { installedAt } from '../../../modules/manifest.js';
 import { quoted } from '../../../support/quoted.js';
 import { packageVersion } from '../../../support/version.js';
-import { ExitCode } from '../../shared/exit-codes.js';
 import { packageFolder } from '../../../support/package-folder.js';
 import { MAX_REPLICAS, type Replicas } from './deployment/deployment.js';
 import { loadingOfSchema, type Guess } from './guess.js';
@@ -58,11 +57,6 @@ export function reasonsOf({ entry }: Project, guess: Guess): readonly Reason[] {
 
 function describeReplicas({ count, source }: Replicas): string {
   return `${many(Math.min(count, MAX_REPLICAS), 'host')}${count > MAX_REPLICAS ? ` in place of ${count}` : ''}, from ${source}`;
-}
-
-/** The files exist, but a sweep of them would test nothing. That has the exit code of the verdict `unknown`. */
-export function setExitCode(trial: TrialReport | undefined): void {
-  if (trial?.result === 'fails') process.exitCode = ExitCode.unknownOutcome;
 }
 
 export function reportTrial(

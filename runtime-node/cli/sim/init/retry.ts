@@ -12,11 +12,12 @@ import { printable } from '../../../support/terminal.js';
 import { printResult, type JsonFlag } from '../../shared/json-option.js';
 import { asTested, guessWithRequests } from './as-tested.js';
 import { systemText } from './files.js';
+import { setExitCode } from './exit-code.js';
 import { guessProject } from './guess.js';
 import { replace } from './old-files.js';
 import { askForEntry, completedEntry } from './own-entry.js';
 import { readProject, textIn } from './project.js';
-import { headlineOf, reportTrial, setExitCode, trialLines } from './report.js';
+import { headlineOf, reportTrial, trialLines } from './report.js';
 import { furtherEdits, guessOfEdited, loadEdited } from './trial/edited.js';
 import { makeTrial } from './trial/trial.js';
 
