@@ -68,6 +68,8 @@ it('each bundled library has its licence in the package, and runs on Node 20', (
   const bundled = new Map(named.map(([, path = '', name]) => [path, name]));
 
   expect([...bundled.values()]).toContain('@aws-sdk/credential-provider-sso');
+  // Only `sim` has this one.
+  expect(licenses).toContain(' seedrandom ');
   for (const [path, name] of bundled) {
     expect(licenses).toContain(` ${name} `);
     expect(packages[path]?.engines?.node ?? '0', path).toMatch(/^\D*(\d|1\d|20)\b/);

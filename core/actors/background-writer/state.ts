@@ -49,6 +49,7 @@ export interface SnapshotWriting {
   readonly number: number;
   readonly chunks: number;
   readonly digest: number;
+  /** @internal */
   readonly next: ChunkPlace;
   /** The write that contains the newest chunk. The checkpoint continues when this write is durable. */
   readonly write: WriteNumber;
@@ -58,8 +59,6 @@ export interface SnapshotWriting {
   readonly writes?: number;
   /** The leaves of `state` that were last used before this time are packed (`image-packing.ts`). @internal */
   readonly packedBefore?: number;
-  /** @deprecated Never set: a checkpoint does not pause. */
-  readonly pause?: { readonly until: MonotonicMs; readonly applied: LogIndex };
 }
 
 /** A snapshot on its way to a follower; see `snapshot-sending.ts`. */
@@ -87,6 +86,7 @@ export interface SnapshotSending {
 }
 
 export interface ChunkCut {
+  /** @internal */
   readonly place: ChunkPlace;
   /** The digest of all earlier chunks. */
   readonly digest: number;
@@ -103,6 +103,7 @@ export interface SnapshotReceiving {
   readonly number: number;
   readonly chunks: number;
   readonly digest: number;
+  /** @internal */
   readonly state: PartialState;
   /** Chunks that arrived out of order, and wait for the chunks before them; at most `maxInflightChunks`. */
   readonly early: readonly SnapshotChunk[];

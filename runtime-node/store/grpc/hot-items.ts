@@ -4,8 +4,7 @@
  * both paths use the same row of the endpoint table.
  */
 
-import protobuf from 'protobufjs';
-
+import { protobuf } from '../../libraries/protobuf.js';
 import type { RunAnswer } from '../../../core/transactions/calls.js';
 import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
 import { bytesIn } from '../../http/waiting-callers.js';

@@ -1,7 +1,6 @@
 /** Estimates the memory of a gRPC request after decoding, and decodes it only if that memory can be reserved. */
 
-import protobuf from 'protobufjs';
-
+import { protobuf } from '../../libraries/protobuf.js';
 import {
   ELEMENT_BYTES,
   FREE_BYTES,

@@ -7,8 +7,7 @@
  * any of its requests runs.
  */
 
-import protobuf from 'protobufjs';
-
+import { protobuf } from '../../libraries/protobuf.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { Operation } from '../../../core/operations/command.js';
 import { LARGE_VALUE_BYTES } from '../../http/large-values.js';

@@ -6,9 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-import protobuf from 'protobufjs';
-import descriptor from 'protobufjs/ext/descriptor.js';
-
+import { descriptor, protobuf } from '../../libraries/protobuf.js';
 import {
   status,
   type handleBidiStreamingCall,

@@ -1,7 +1,6 @@
 /** A worker's side of direct requests: it decodes and checks them, asks its machine, and encodes the answers. */
 
-import protobuf from 'protobufjs';
-
+import { protobuf } from '../../libraries/protobuf.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
 import { LARGE_VALUE_BYTES } from '../../http/large-values.js';

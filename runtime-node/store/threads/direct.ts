@@ -4,8 +4,7 @@
  * their answers come back encoded.
  */
 
-import protobuf from 'protobufjs';
-
+import { protobuf } from '../../libraries/protobuf.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ClientAnswer, ClientCall, Operation } from '../../../core/operations/command.js';
 import { refusalOf } from '../../../core/operations/operation.js';

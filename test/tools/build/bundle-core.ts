@@ -13,8 +13,8 @@ import { asciiOnly } from './ascii-only.js';
 
 const ROOT = join(import.meta.dirname, '../../../..');
 const FOLDERS = ['core', 'sim'];
-/** We use a fiftieth of the library of hashes, so it is bundled. `libraries/blake3.ts` brings its licence into the package. */
-const LIBRARY = /^(?!@noble\/hashes)[@a-z](?!:)/i;
+/** The libraries that stay installed. We use a fiftieth of the others, so they are bundled. */
+const LIBRARY = /^(?!@noble\/hashes|protobufjs|long$|seedrandom)[@a-z](?!:)/i;
 
 /**
  * A module goes into a bundle of the first user that imports it, directly or not. So a client does not load the whole core, and a
@@ -102,7 +102,7 @@ const groups = Object.values(PREFIXES)
   .flatMap((name) => FOLDERS.map((folder) => `${folder}/${name}.bundle`))
   .map((name) => ({ name, test: (id: string): boolean => bundles.get(id) === name }));
 
-await build({
+const { output } = await build({
   cwd: ROOT,
   input: Object.fromEntries(modules.map((file) => [relative(ROOT, file).replace(/\.ts$/, ''), file])),
   platform: 'neutral',
@@ -111,7 +111,8 @@ await build({
   plugins: [exportCopies, asciiOnly],
   output: {
     dir: join(ROOT, 'dist'),
-    chunkFileNames: '[name].js',
+    // The bundler's own helpers have no folder, and the package has no file at the top of `dist`.
+    chunkFileNames: ({ name }) => (name.includes('/') ? '[name].js' : 'core/[name].js'),
     codeSplitting: { groups },
     minifyInternalExports: false,
     comments: false,
@@ -127,3 +128,8 @@ await build({
     topLevelVar: true,
   },
 });
+
+/** The paths of the bundled files. Whatever has a copy of `core` or `sim` needs the licences of the libraries among them. */
+export const MODULES_OF_CORE: readonly string[] = output.flatMap((file) =>
+  file.type === 'chunk' ? file.moduleIds : [],
+);

@@ -8,6 +8,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 import { asciiOnly } from './ascii-only.js';
+import { MODULES_OF_CORE } from './bundle-core.js';
 import { BETWEEN_LICENSES, licensesOf, packagesOf } from './licenses.js';
 
 const ROOT = join(import.meta.dirname, '../../../..');
@@ -57,4 +58,7 @@ async function bundle(file: string): Promise<readonly string[]> {
 }
 
 const modules = await Promise.all(readdirSync(join(ROOT, FOLDER)).map(bundle));
-writeFileSync(join(ROOT, 'dist', FOLDER, 'LICENSES.txt'), licensesOf(modules.flat()).join(BETWEEN_LICENSES));
+writeFileSync(
+  join(ROOT, 'dist', FOLDER, 'LICENSES.txt'),
+  licensesOf([...modules.flat(), ...MODULES_OF_CORE]).join(BETWEEN_LICENSES),
+);

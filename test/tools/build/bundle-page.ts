@@ -5,10 +5,12 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { rolldown, type Plugin } from 'rolldown';
 import { readCatalog } from '../../../runtime-node/simulator/gallery/catalog.js';
+import { MODULES_OF_CORE } from './bundle-core.js';
+import { packagesOf } from './licenses.js';
 
 const BUILT = join(import.meta.dirname, '../../../runtime-node/page');
 const SOURCES = join(BUILT, '../../../runtime-node/page/browser');
-const libraries = new Set<string>();
+const libraries = new Set(packagesOf(MODULES_OF_CORE));
 
 const catalog = await readCatalog();
 
@@ -57,10 +59,7 @@ async function bundle(entry: string, plugin: Plugin, define: Record<string, stri
   });
   const [{ code, moduleIds }] = (await build.generate({ format: 'iife', minify: true })).output;
   await build.close();
-  for (const id of moduleIds) {
-    const folder = /^.*node_modules[/\\](@[^/\\]+[/\\])?[^/\\]+/.exec(id)?.[0];
-    if (folder !== undefined) libraries.add(folder);
-  }
+  for (const folder of packagesOf(moduleIds)) libraries.add(folder);
   return code;
 }
 

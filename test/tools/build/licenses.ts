@@ -44,7 +44,8 @@ function libraryIn(folder: string): Library {
   const files = readdirSync(folder).filter((file) => LEGAL.test(file));
   const inReadme = (): string =>
     existsSync(join(folder, 'README.md'))
-      ? (/(?<=^#+ licen[cs]e\n+)[^#]*Copyright[^#]*/im.exec(read('README.md'))?.[0] ?? '')
+      ? (/(?<=^(?:#+ licen[cs]e|licen[cs]e.*\n-+)\n+)[^#]*Copyright[^#]*/im.exec(read('README.md'))?.[0] ??
+        '')
       : '';
   return { title: `${name} ${version}`, license, text: files.sort().map(read).join('\n') || inReadme() };
 }
