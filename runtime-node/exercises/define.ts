@@ -5,7 +5,7 @@ import type { Scenario } from '../../sim/scenario/scenario.js';
 import { suggest } from '../../sim/scenario/shape.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
 import type { Definition } from '../../sim/system/define.js';
-import type { AnySystem } from '../../sim/system/system.js';
+import type { AnyHintedSystem, AnySystem } from '../../sim/system/system.js';
 import { inWords } from '../../sim/world/authored.js';
 import { defineSystem } from '../machines/define.js';
 import { reasonOf } from '../support/reason.js';
@@ -109,7 +109,7 @@ function stageSystem(
     return { ...scenario, budgets: { ...scenario.budgets, maxEvents } };
   };
   const kinds = profiles.map((profile) => chooseProfile(system, profile));
-  const forTools: Pick<AnySystem, 'listenerOf' | 'hintFor'> = {
+  const forTools: Pick<AnyHintedSystem, 'listenerOf' | 'hintFor'> = {
     listenerOf: messageLimitsOf,
     hintFor: (property) => hintFor(stage, property, system.properties),
   };

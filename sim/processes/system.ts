@@ -4,7 +4,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import { failureOptionsOf, type FailureOptions } from '../system/accept.js';
 import { fingerprint } from '../system/fingerprint.js';
 import { plainSubject } from '../system/plain-subject.js';
-import type { System, Variant } from '../system/system.js';
+import type { HintedSystem, System, Variant } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
 import type { TurnLine } from '../trace/record.js';
 import type { TraceSubject } from '../trace/subject.js';
@@ -70,7 +70,7 @@ const LOADING_WORK = 50;
 
 export function processSystem(plan: ProcessPlan): ProcessSystem {
   const kindOf = (message: unknown): string => segmentType(message as Segment);
-  const system: ProcessSystem = {
+  const system: HintedSystem<Environment, HostState, Segment, HostRequest, never, string> = {
     name: plan.name,
     ...failureOptionsOf(plan),
     sometimes: plan.sometimes,

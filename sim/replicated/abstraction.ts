@@ -12,7 +12,7 @@ import { CheckRunner } from '../system/check-runner.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
 import { showData } from '../system/plain-subject.js';
-import type { AnySystem } from '../system/system.js';
+import type { AnyHintedSystem, AnySystem } from '../system/system.js';
 import { AUTHORED } from '../world/authored.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { failureBy, type Failure } from '../world/state.js';
@@ -42,7 +42,10 @@ const YEAR_MS = 365 * 86_400_000;
 const DRAWS = 200;
 const [SAMPLES_OF_A_TYPE, SAMPLES_WITHOUT_TYPE] = [2, 5];
 
-export function replicatedAbstraction(code: TestedCode, runner: CheckRunner = new CheckRunner()): AnySystem {
+export function replicatedAbstraction(
+  code: TestedCode,
+  runner: CheckRunner = new CheckRunner(),
+): AnyHintedSystem {
   const { invariants, always, eventually, sometimes, atEnd } = code.definition;
   const names = [PURE, SURVIVES, REPLIES, AUTHORED, ...namesIn(invariants, always)];
   const first: Alone = {

@@ -23,7 +23,7 @@ import { mistakesOfChecks, withMistakes } from '../system/definition-mistakes.js
 import { formOf } from '../system/form-of.js';
 import { plainSubject } from '../system/plain-subject.js';
 import { SIZED_STORM, type WithSizedStorm } from '../system/storms.js';
-import type { System } from '../system/system.js';
+import type { HintedSystem } from '../system/system.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { replicatedAbstraction } from './abstraction.js';
 import {
@@ -55,7 +55,7 @@ import {
 } from './storms.js';
 import { DESCRIPTION, replicatedSubject } from './subject.js';
 
-type ReplicatedSystem = System<Settings, ReplicatedState, Message, Request, Answer, Stored> &
+type ReplicatedSystem = HintedSystem<Settings, ReplicatedState, Message, Request, Answer, Stored> &
   WithSizedStorm<Settings>;
 
 /**

@@ -12,7 +12,7 @@ import type { NodeState } from '../../core/node/state.js';
 import type { NodeOptions } from '../../core/settings/options.js';
 import { STORE_SYSTEM } from '../system/forms.js';
 import { runSystem, type Report } from '../system/run.js';
-import type { System } from '../system/system.js';
+import type { HintedSystem, System } from '../system/system.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { checkingWaits } from './check/waiting-rules.js';
 import { APPEND_GOALS, MUST_REACH } from './check/raft/coverage-points.js';
@@ -70,7 +70,7 @@ export function keyValueSystem(
       const makeMain = (given: NodeOptions): NodeMachine => checkingWaits(makeMachine(given));
       return threads === undefined ? makeMain(options) : createThreadedNode(options, threads, makeMain);
     };
-  return {
+  const system: HintedSystem<KeyValueSettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored> = {
     name: STORE_SYSTEM,
     rules: keyValueRules,
     storm: (seed) => scenarioOf('storm', seed),
@@ -93,4 +93,5 @@ export function keyValueSystem(
             machineOf,
           ),
   };
+  return system;
 }

@@ -17,7 +17,7 @@ import { changesMembers, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { formOf } from '../system/form-of.js';
 import type { Report } from '../system/run.js';
-import type { System } from '../system/system.js';
+import type { HintedSystem } from '../system/system.js';
 import { draw, drawBelow, drawChance, drawOne, streamOf, type Stream } from '../world/chance.js';
 
 export interface Guide<Settings> {
@@ -68,7 +68,7 @@ interface Arm<Settings> {
 type Features<Settings> = ReadonlyMap<string, Feature<Settings>>;
 
 export function createGuide<Settings, S, M, Q, A, D>(
-  system: Pick<System<Settings, S, M, Q, A, D>, 'storm' | 'flavours'>,
+  system: Pick<HintedSystem<Settings, S, M, Q, A, D>, 'storm' | 'flavours'>,
   seed: number,
 ): Guide<Settings> {
   const stream = streamOf(seed, 'guide');

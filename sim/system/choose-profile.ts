@@ -3,7 +3,7 @@
 import { suggest } from '../scenario/shape.js';
 import { chooseVariant } from './choose-variant.js';
 import { formOf } from './form-of.js';
-import type { AnySystem, System } from './system.js';
+import type { AnySystem, HintedSystem, System } from './system.js';
 import type { Scenario } from '../scenario/scenario.js';
 
 /** The name of the default sweep, in which the profiles take turns. */
@@ -22,7 +22,7 @@ export function narrowSystem(
 export function chooseProfile<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   name: string,
-): System<Settings, S, M, Q, A, D> {
+): HintedSystem<Settings, S, M, Q, A, D> {
   const { profiles = [] } = system;
   const chosen = profiles.find((profile) => profile.name === name);
   // Clear the other profiles, so that a guided sweep keeps to the chosen one.

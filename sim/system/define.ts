@@ -40,7 +40,7 @@ import { rulesFor } from './rules.js';
 import { createRunHooks, drawOperation } from './run-hooks.js';
 import { defaultStorm, profilesOf, sizedStorm, sweepStormOf, type StormPlan } from './storms.js';
 import { withSweepStorm } from './sweep-storm.js';
-import type { System, Variant } from './system.js';
+import type { HintedSystem, System, Variant } from './system.js';
 import { createAnswerProbe } from './who-answers.js';
 
 /**
@@ -193,7 +193,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     callAuthored('describe.messageType', () => subject.messageType(message));
   const bytesOf = sizerOf(definition);
   const whoAnswers = createAnswerProbe(() => plain);
-  const plain: System<Settings, State, Message, Request, Answer, Stored> = {
+  const plain: HintedSystem<Settings, State, Message, Request, Answer, Stored> = {
     name,
     ...failureOptionsOf(definition),
     sometimes: [],

@@ -22,10 +22,7 @@ export interface Mistakes {
   readonly findings?: readonly Finding[];
 }
 
-export function withMistakes<Any extends Pick<AnySystem, 'abstraction'>>(
-  system: Any,
-  mistakes: Mistakes,
-): Any {
+export function withMistakes<Any extends Pick<AnySystem, 'name'>>(system: Any, mistakes: Mistakes): Any {
   const { refusal, uncalled = [], findings = [] } = mistakes;
   if (refusal === undefined && uncalled.length + findings.length === 0) return system;
   const { abstraction } = formOf(system).exploring;

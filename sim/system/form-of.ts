@@ -1,6 +1,6 @@
 /**
  * Finds the form of a system or a trace. Only this file reads the `ToolHints` of a system, and a test checks
- * that. They are members of the system, so that a copy of it keeps them.
+ * that.
  */
 
 import { inUnits, OF_NODES, type Wording } from '../scenario/wording.js';
@@ -8,7 +8,7 @@ import type { TraceSubject } from '../trace/subject.js';
 import type { Form } from './forms.js';
 import { HOSTS_FORM } from './hosts-form.js';
 import { MACHINE_FORM } from './machine-form.js';
-import type { System, ToolHints } from './system.js';
+import type { HintedSystem, ToolHints } from './system.js';
 
 /** Each of these members must be named, also if the system lacks it. */
 type Listed<From, Name extends keyof From> = { readonly [Each in Name & string]: From[Each] };
@@ -41,7 +41,7 @@ export interface SystemForm<Settings, S, M, Q, A, D> extends Form {
 }
 
 export function formOf<Settings, S, M, Q, A, D>(
-  system: Partial<System<Settings, S, M, Q, A, D>>,
+  system: Partial<HintedSystem<Settings, S, M, Q, A, D>>,
 ): SystemForm<Settings, S, M, Q, A, D> {
   const { subject, timeLimit, isState, listenerOf, variables, flavours, firstProfile, machineCode } = system;
   const { uncheckedMachineOf, smallStorms, extraWork, abstraction, leftOutOfExploration, hintFor } = system;
@@ -68,9 +68,9 @@ export function formOf<Settings, S, M, Q, A, D>(
 
 /** A copy of the system with further hooks. It keeps those that it has. */
 export function withToolHooks<Settings, S, M, Q, A, D>(
-  system: System<Settings, S, M, Q, A, D>,
+  system: HintedSystem<Settings, S, M, Q, A, D>,
   hooks: object,
-): System<Settings, S, M, Q, A, D> {
+): HintedSystem<Settings, S, M, Q, A, D> {
   return { ...system, toolHooks: { ...system.toolHooks, ...hooks } };
 }
 

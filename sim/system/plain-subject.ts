@@ -18,7 +18,7 @@ import { unfoldCollection } from '../trace/unfold.js';
 import type { Codec } from '../world/encoding.js';
 import { fingerprint } from './fingerprint.js';
 import { formOf } from './form-of.js';
-import type { System } from './system.js';
+import type { HintedSystem, System } from './system.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { actorsOf } from './timers.js';
 
@@ -48,7 +48,7 @@ const MAX_VALUE_CHARS = 160;
 
 export function plainSubject<Settings, State, Message, Request, Answer, Stored>(
   system: Pick<
-    System<Settings, State, Message, Request, Answer, Stored>,
+    HintedSystem<Settings, State, Message, Request, Answer, Stored>,
     'machineOf' | 'leads' | 'parcels' | 'surround'
   >,
   settings: PlainSubjectSettings<State, Message, Request, Answer, Stored> = {},

@@ -25,8 +25,7 @@ import type { AnyRunListener } from './run-listener.js';
 export type { RunContext, RunHooks, Verdict };
 
 /** All that the simulator knows of a system under test. `defineSystem` makes one. */
-export interface System<Settings, State, Message, Request, Answer, Stored>
-  extends FailureOptions, ToolHints<Settings, State, Message, Request, Answer, Stored> {
+export interface System<Settings, State, Message, Request, Answer, Stored> extends FailureOptions {
   /** The name by which scenarios refer to it. */
   readonly name: string;
   /** The default scenario of a seed. */
@@ -86,7 +85,20 @@ export interface LeftOut {
   readonly isCheck: boolean;
 }
 
-/** Optional members by which Wavetank's own kinds of system guide sweeps, shrinking and reports. @opaque */
+/** A system of one of Wavetank's own kinds. Its hints are no part of the public type, but each copy of the system keeps them. */
+export type HintedSystem<Settings, State, Message, Request, Answer, Stored> = System<
+  Settings,
+  State,
+  Message,
+  Request,
+  Answer,
+  Stored
+> &
+  ToolHints<Settings, State, Message, Request, Answer, Stored>;
+
+export type AnyHintedSystem = HintedSystem<unknown, unknown, unknown, unknown, unknown, unknown>;
+
+/** Optional members by which a system guides sweeps, shrinking and reports. */
 export interface ToolHints<Settings, State, Message, Request, Answer, Stored> {
   /**
    * The steps of a sweep, of shrinking and of the page that this system does in its own way. Each tool declares its hooks, and all

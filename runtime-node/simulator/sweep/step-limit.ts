@@ -9,7 +9,7 @@
 import inspector from 'node:inspector';
 import { formOf } from '../../../sim/system/form-of.js';
 import { restoringOutside } from '../../../sim/system/impurity.js';
-import type { AnySystem } from '../../../sim/system/system.js';
+import type { AnyHintedSystem, AnySystem } from '../../../sim/system/system.js';
 import { PropertyBroken } from '../../../sim/world/state.js';
 import { timeLimitOf } from '../../host/time-limit.js';
 
@@ -34,7 +34,7 @@ export function withExploredStepLimit(system: AnySystem, limitMs = LIMIT_MS): An
   return limitedSystem(system, limitMs, true);
 }
 
-function limitedSystem(system: AnySystem, limitMs: number, isExplored: boolean): AnySystem {
+function limitedSystem(system: AnySystem, limitMs: number, isExplored: boolean): AnyHintedSystem {
   const { sweeping, shrinking, surround } = formOf(system);
   // No limit under a debugger, where a step may be paused for any time.
   if (!sweeping.timesSteps || inspector.url() !== undefined) return system;

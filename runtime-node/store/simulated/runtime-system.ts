@@ -4,6 +4,7 @@
  */
 
 import type { ProcessSystem } from '../../../sim/processes/system.js';
+import type { AnyHintedSystem } from '../../../sim/system/system.js';
 import { judgeClients, PACE_MS, watchClients } from '../../../sim/store/processes/client-checks.js';
 import { WRITE_ROUTES } from '../../../sim/store/processes/late-writes.js';
 import { ofDefaultLength } from '../../../sim/store/processes/run-length.js';
@@ -22,14 +23,15 @@ export function runtimeSystem(): ProcessSystem {
     bob: programOf(code, { argv: endpoints.toReversed() }),
   };
   // A user's programs first run without faults, to see that they work at all. These are known to.
-  const { firstProfile: _, ...system } = defineProcesses({
-    name: RUNTIME_SYSTEM,
-    processes: { ...nodes, ...clients },
-    paceMs: PACE_MS,
-    env: drawSettings,
-    watch: () => watchClients(Object.keys(clients)),
-    judge: judgeClients,
-    sometimes: Object.values(WRITE_ROUTES),
-  });
+  const { firstProfile: _, ...system }: ProcessSystem & Pick<AnyHintedSystem, 'firstProfile'> =
+    defineProcesses({
+      name: RUNTIME_SYSTEM,
+      processes: { ...nodes, ...clients },
+      paceMs: PACE_MS,
+      env: drawSettings,
+      watch: () => watchClients(Object.keys(clients)),
+      judge: judgeClients,
+      sometimes: Object.values(WRITE_ROUTES),
+    });
   return { ...system, storm: (seed) => ofDefaultLength(system.storm(seed)) };
 }

@@ -18,7 +18,7 @@ import type { CheckRunner } from '../../system/check-runner.js';
 import { namesIn } from '../../system/checks.js';
 import { AUTHORED } from '../../world/authored.js';
 import { defineSystem } from '../../system/define.js';
-import type { System } from '../../system/system.js';
+import type { HintedSystem } from '../../system/system.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { failureBy, PropertyBroken, type Failure } from '../../world/state.js';
 import type { WorldChecks } from './application.js';
@@ -79,7 +79,7 @@ export function entityAbstraction(
   name: string,
   all: readonly Entity[],
   options: Options,
-): System<Settings, Alone, Mail, null, never, never> {
+): HintedSystem<Settings, Alone, Mail, null, never, never> {
   const entities = all.filter(({ messages }) => messages !== undefined);
   const names = new Set([PURE, TERMINATES, SUCCEEDS, AUTHORED, ...entities.flatMap(invariantNames)]);
   const system = defineSystem<Settings, Alone, Mail, null, never, never>({

@@ -14,7 +14,7 @@ import {
   pathOfEntity,
 } from '../../../core/operations/entity-command.js';
 import { plainSubject, type Description } from '../../system/plain-subject.js';
-import type { System } from '../../system/system.js';
+import type { HintedSystem } from '../../system/system.js';
 import type { SystemSubject } from '../../trace/subject.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { showCaller, showEncoded } from './handlers.js';
@@ -22,7 +22,7 @@ import type { HandlerAnswer, HandlerRequest, Handlers } from './without-cluster.
 
 export function handlerSubject<Settings>(
   system: Pick<
-    System<Settings, Handlers, never, HandlerRequest, HandlerAnswer, never>,
+    HintedSystem<Settings, Handlers, never, HandlerRequest, HandlerAnswer, never>,
     'machineOf' | 'leads' | 'parcels' | 'surround'
   >,
   entities: readonly Entity[],

@@ -23,7 +23,7 @@ import { failureOptionsOf, type FailureOptions } from '../../system/accept.js';
 import { namesIn } from '../../system/checks.js';
 import { mistakesOfChecks, withMistakes } from '../../system/definition-mistakes.js';
 import { guardOutside } from '../../system/impurity.js';
-import type { AnySystem, System } from '../../system/system.js';
+import type { AnySystem, HintedSystem, System } from '../../system/system.js';
 import { nodeOptionsOf } from '../node-options.js';
 import { keyValueSystem } from '../system.js';
 import { keyValueSubject } from '../trace/key-value-subject.js';
@@ -136,7 +136,7 @@ export function entitySystem(
       entities: { types, effects, timeLimit: isolated(timeLimit) },
     });
   };
-  const system: EntitySystem = {
+  const system: HintedSystem<EntitySettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored> = {
     ...keyValueSystem(),
     ...failureOptionsOf(options),
     name,

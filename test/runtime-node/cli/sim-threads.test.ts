@@ -3,10 +3,13 @@ import { againBySeed } from '../../../runtime-node/simulator/sweep/reproduce.js'
 import { loadSystem } from '../../../runtime-node/systems/load-system.js';
 import type { KeyValueScenario } from '../../../sim/index.js';
 import { beginSweep, mergeSweeps } from '../../../sim/sweep/report.js';
+import { formOf } from '../../../sim/system/form-of.js';
 
 describe('sim --threads', () => {
   it('gives threads to every scenario, also to those that a guide chooses', async () => {
-    const { storm, flavours = [] } = await loadSystem(undefined, 'all', 3);
+    const system = await loadSystem(undefined, 'all', 3);
+    const { storm } = system;
+    const { flavours = [] } = formOf(system).sweeping;
 
     const threads = [storm, ...flavours].map((draw) => (draw(1) as KeyValueScenario).settings.threads);
 

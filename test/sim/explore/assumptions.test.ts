@@ -13,6 +13,7 @@ import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { formatTrace } from '../../../sim/trace/record.js';
 import { entitySystem } from '../../../sim/store/entities/system.js';
 import { defineSystem } from '../../../sim/system/define.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 
 type Peer = Actor<{ numbers: number[] }, { to: 'peer'; number: number }, never, never, 'timer'>;
@@ -178,7 +179,7 @@ it('does not count the properties of other entities as checked', () => {
       messages: fc.constant(1),
       invariants: { [name]: () => true },
     });
-  const system = entitySystem([entity('a'), entity('b')], { always: { all: () => false } })
+  const system = formOf(entitySystem([entity('a'), entity('b')], { always: { all: () => false } })).exploring
     .abstraction as AnySystem;
 
   const { checks } = explore(systemModel(system, { ...DEFAULT_SYSTEM_BOUND, nodes: 1 }), {

@@ -10,6 +10,7 @@ import { defineReplicated, replicatedSystem } from '../../../sim/replicated/defi
 import type { TestedCode } from '../../../sim/replicated/definition.js';
 import type { Settings } from '../../../sim/replicated/storms.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { defined } from '../../support/defined.js';
 import { runs } from '../../support/tiers.js';
 
@@ -58,7 +59,7 @@ const upgradesIn = ({ isUpgrade, upgrades = 1 }: Settings) => (isUpgrade ? upgra
 /** A long run of the default sweep, with single commands. */
 function longRun(system: AnySystem, upgrades: number) {
   const scenario = defined(
-    SEEDS.map((seed) => defined(system.sweepStorm?.(seed))).find(({ settings }) => {
+    SEEDS.map((seed) => defined(formOf(system).sweeping.sweepStorm?.(seed))).find(({ settings }) => {
       const own = settings as Settings;
       return own.isLong === true && upgradesIn(own) === upgrades && own.timeScale <= 100;
     }),

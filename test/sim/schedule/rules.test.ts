@@ -9,6 +9,7 @@ import {
 } from '../../../sim/index.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import type { ScheduledStep } from '../../../sim/scenario/schedule.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { findSuspects } from '../../../sim/why/suspects.js';
 import { defined } from '../../support/defined.js';
 import {
@@ -132,7 +133,7 @@ describe('a message', () => {
   });
 
   // The checks of a user's machine refuse `after`. The store's models use it.
-  const held = { ...checked, machineOf: defined(checked.uncheckedMachineOf) };
+  const held = { ...checked, machineOf: defined(formOf(checked).shrinking.uncheckedMachineOf) };
 
   it('waits for the write that it names', () => {
     const rows: Row[] = [

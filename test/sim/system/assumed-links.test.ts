@@ -17,6 +17,7 @@ import {
 } from '../../../sim/index.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import type { ScheduledStep } from '../../../sim/scenario/schedule.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { defined } from '../../support/defined.js';
 import { observing, quiet, seeds } from '../search/small-systems.js';
 
@@ -76,7 +77,7 @@ function stormsOf(system: AnySystem): readonly Scenario[] {
 }
 function firstFailure(system: AnySystem): string | undefined {
   for (const storm of stormsOf(system)) {
-    const { failure } = runSystem(system, system.withoutPurityChecks?.(storm) ?? storm);
+    const { failure } = runSystem(system, formOf(system).sweeping.withoutPurityChecks?.(storm) ?? storm);
     if (failure !== undefined) return failure.property;
   }
   return undefined;

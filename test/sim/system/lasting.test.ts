@@ -18,6 +18,7 @@ import {
   READY,
 } from '../../../sim/system/lasting-laws.js';
 import { shrinkRun } from '../../../sim/shrink/run.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import { ECHO, PINGS, quiet, systemOf, TELLER, type AnyActor, type Rest } from '../search/small-systems.js';
 import { deputies, FLAPPING, STRICT, under } from './lasting-systems.js';
@@ -270,13 +271,14 @@ describe('the twin with the node down', () => {
 
   it('fails the run if the machine throws there', () => {
     const { system, scenario } = twin({});
-    const { uncheckedMachineOf } = system as Required<AnySystem>;
-    const throwing: typeof uncheckedMachineOf = (each) => (node, version) => ({
+    const uncheckedMachineOf = formOf(system).shrinking.uncheckedMachineOf as AnySystem['machineOf'];
+    const throwing: AnySystem['machineOf'] = (each) => (node, version) => ({
       ...uncheckedMachineOf(each)(node, version),
       step: () => assert.fail('only in the twin'),
     });
+    const broken = { ...system, uncheckedMachineOf: throwing };
 
-    expect(runSystem({ ...system, uncheckedMachineOf: throwing }, scenario).failure).toMatchObject({
+    expect(runSystem(broken, scenario).failure).toMatchObject({
       property: 'the machine throws nothing',
       isOfTwin: true,
     });

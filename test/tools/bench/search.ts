@@ -5,6 +5,7 @@ import { loadSystem } from '../../../runtime-node/systems/load-system.js';
 import { chooseVariant, runSystem, type AnySystem } from '../../../sim/index.js';
 import { createGuide } from '../../../sim/sweep/guide.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { MIX } from '../../../sim/system/storms.js';
 import { PLANTED_BUGS } from '../planted/bugs.js';
 import { fewestFailing } from '../planted/recorded.js';
@@ -77,7 +78,7 @@ export async function benchGuidance(): Promise<Section> {
   const runsToFail = (system: AnySystem, from: number, isGuided: boolean): number => {
     const guide = createGuide(system, from);
     // The checks of each step change no run of these systems.
-    const quick = { ...system, machineOf: system.uncheckedMachineOf ?? system.machineOf };
+    const quick = { ...system, machineOf: formOf(system).shrinking.uncheckedMachineOf ?? system.machineOf };
     for (let number = 1; number < MOST_SEEDS; number += 1) {
       const scenario = isGuided ? guide.next(number) : system.storm(from + number - 1);
       const report = runSystem(quick, scenario);

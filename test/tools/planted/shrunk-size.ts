@@ -2,6 +2,7 @@
 
 import { runSystem, shrinkRun } from '../../../sim/index.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { defined } from '../../support/defined.js';
 import { PLANTED_BUGS, type PlantedBug } from './bugs.js';
 
@@ -21,7 +22,7 @@ export interface ShrunkSize {
 export async function shrunkSizeOf({ load, profile, seeds }: PlantedBug): Promise<ShrunkSize> {
   const system = await load('');
   const chosen = profile === undefined ? system : chooseProfile(system, profile);
-  const quick = { ...system, machineOf: defined(system.uncheckedMachineOf) };
+  const quick = { ...system, machineOf: defined(formOf(system).shrinking.uncheckedMachineOf) };
   const seed = Array.from({ length: seeds }, (_, i) => i + 1).find(
     (each) => runSystem(quick, chosen.storm(each)).verdict === 'invalid',
   );

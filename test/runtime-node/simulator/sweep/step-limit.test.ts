@@ -3,6 +3,7 @@ import { withExploredStepLimit, withStepLimit } from '../../../../runtime-node/s
 import { createMachine, defineSystem } from '../../../../runtime-node/wavetank.js';
 import { explore } from '../../../../sim/explore/explore.js';
 import { DEFAULT_SYSTEM_BOUND, systemModel } from '../../../../sim/explore/system-model.js';
+import { formOf } from '../../../../sim/system/form-of.js';
 import { runSystem } from '../../../../sim/system/run.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
 
@@ -63,11 +64,11 @@ it('limits each step only in the run that a pause has interrupted, and for longe
   const machines = plain.machineOf(scenario);
   const system = withStepLimit({ ...plain, machineOf: () => machines }, 20);
   const limitsSteps = (isPaused: boolean) =>
-    system.surround?.(() => {
+    formOf(system).surround(() => {
       let calls = 0;
       const pause = () =>
         void (calls++ === 0 && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0));
-      if (isPaused) system.timeLimit?.(pause);
+      if (isPaused) formOf(system).running.timeLimit?.(pause);
       return system.machineOf(scenario) !== machines;
     });
 

@@ -12,6 +12,7 @@ import type { EntityScenario } from '../../../../sim/store/entities/scenario.js'
 import { entitySystem, type EntitySystem } from '../../../../sim/store/entities/system.js';
 import { evidenceLines } from '../../../../sim/sweep/evidence.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
+import { formOf } from '../../../../sim/system/form-of.js';
 import { addOutcomes } from '../../../../sim/system/outcome.js';
 import { defined } from '../../../support/defined.js';
 import { shop, system as workflows } from '../../../tools/bug-bank/workflow-system.js';
@@ -116,10 +117,12 @@ it('the remarks do not deny a cancellation by the operator', () => {
 
   const { reached } = runSystem(system, oneStart(system, ['cancel', 'whole', 1]));
 
-  expect(system.remarks?.(reached)).toContainEqual(
+  expect(formOf(system).sweeping.remarks?.(reached)).toContainEqual(
     expect.stringMatching(/^cancelled only by the operator.*: whole$/),
   );
-  expect(system.remarks?.(reached)).not.toContainEqual(expect.stringMatching(/^never cancelled.*whole/));
+  expect(formOf(system).sweeping.remarks?.(reached)).not.toContainEqual(
+    expect.stringMatching(/^never cancelled.*whole/),
+  );
 });
 
 const neverEnds = { 'it never ends': ({ isDone }: { isDone?: true }) => isDone !== true };

@@ -6,6 +6,7 @@ import { defineEffect, defineWorkflow, EffectError, type Flow } from '../../../.
 import { entitySystem } from '../../../../sim/arbitraries/index.js';
 import { runSystem } from '../../../../sim/index.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
+import { formOf } from '../../../../sim/system/form-of.js';
 import { system as rows } from './workflow-system.js';
 
 function sweep(whole: ReturnType<typeof entitySystem>, profile: string, seeds: number) {
@@ -15,7 +16,7 @@ function sweep(whole: ReturnType<typeof entitySystem>, profile: string, seeds: n
   const failures = results.flatMap(({ failure }) =>
     failure ? `${failure.property}: ${failure.detail}` : [],
   );
-  return { failures, reached, remarks: whole.remarks?.(reached) ?? [] };
+  return { failures, reached, remarks: formOf(whole).sweeping.remarks?.(reached) ?? [] };
 }
 
 it.each([
