@@ -534,7 +534,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'failed-trial-exits-0',
       'init exits with 0 although its trial fails',
-      edit('runtime-node/cli/sim/init/report.ts', "if (trial?.result === 'fails')", 'if (false)'),
+      edit('runtime-node/cli/sim/init/exit-code.ts', "if (trial?.result === 'fails')", 'if (false)'),
     ),
   ],
   'test/runtime-node/cli/init.test.ts': [
