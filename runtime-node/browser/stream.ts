@@ -2,7 +2,7 @@
 
 import { readValue } from '../../core/data/tagged-json.js';
 import { KEEP_ALIVE_MS, type StreamItem, type StreamRequest } from '../protocol/subscription-stream.js';
-import { ATTEMPT_MS, codeOf, isFinal, messageIn, refusal, type Nodes } from './requests.js';
+import { ATTEMPT_MS, codeOf, isFinal, messageIn, pathOf, refusal, type Nodes } from './requests.js';
 
 export interface StreamListener {
   /** @param length the length of the item's text. */
@@ -22,7 +22,8 @@ export interface OpenStream {
 }
 
 const SILENCE_MS = KEEP_ALIVE_MS + ATTEMPT_MS;
-const PATH = '/v1/entity-events';
+/** A node sends CORS headers for this route only if the path has a query. */
+const PATH = pathOf('events', { stream: 'true' });
 
 export function openStream(nodes: Nodes, request: StreamRequest, listener: StreamListener): OpenStream {
   const aborter = new AbortController();

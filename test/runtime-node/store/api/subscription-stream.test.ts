@@ -15,6 +15,8 @@ import { loneOptions, loneServer, until } from '../../support/lone-server.js';
 import { LONG_TIMEOUT_TUNING } from '../../support/real-node.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
 
+const ORIGIN = 'https://app.example';
+
 const feed = defineEntity<object, string, undefined, string>({
   name: 'feed',
   initial: {},
@@ -25,7 +27,7 @@ const feed = defineEntity<object, string, undefined, string>({
 async function start(security: object = {}, token?: BrowserClientOptions['token']) {
   const folder = await temporaryFolder();
   const tuning = { ...loneOptions(folder).tuning, ...LONG_TIMEOUT_TUNING };
-  const server = await loneServer(folder, { entities: [feed], security, tuning });
+  const server = await loneServer(folder, { entities: [feed], security, tuning, allowedOrigins: [ORIGIN] });
   const url = `http://127.0.0.1:${server.clientAddress.port}`;
   /** The ids of each stream that the client has not closed. */
   const streams = new Map<AbortController, string[]>();
@@ -143,6 +145,19 @@ it('a subscription that nobody reads leaves the stream', async () => {
   await ask('read', 'a');
 
   await until(() => streamed() === 'read');
+});
+
+it('the page of an allowed origin may open the stream', async () => {
+  const { follow, spy, streamed } = await start();
+  follow('a');
+  await until(() => streamed() === 'a');
+  const [stream = ''] = spy.mock.calls
+    .map(([to]) => to as string)
+    .filter((to) => to.includes('entity-events'));
+
+  const preflight = await fetch(stream, { method: 'OPTIONS', headers: { origin: ORIGIN } });
+
+  expect(preflight.headers.get('access-control-allow-origin')).toBe(ORIGIN);
 });
 
 it('a stream ends with its JWT, and goes on if the client has a new one', async () => {
