@@ -55,8 +55,10 @@ it.each(RELEASED_FORMATS)('the trace of format %i opens with all its events', (f
 });
 
 describe('the scenario', () => {
-  it.each(GUARDS)('$scenario is accepted by `wavetank sim --scenario`', ({ scenario }) => {
-    expect(parseScenario(read(fileOf(scenario)), SYSTEMS).ok).toBe(true);
+  it.each(GUARDS)('$scenario is accepted, and needs no conversion', ({ scenario }) => {
+    const saved = read(fileOf(scenario));
+
+    expect(parseScenario(saved, SYSTEMS)).toEqual({ ok: true, scenario: saved });
   });
 
   it.each(GUARDS.slice(0, runs(GUARDS.length, 2)))('$scenario passes without a mistake', ({ scenario }) => {
