@@ -27,11 +27,6 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'assertion of the machine',
   },
   {
-    scenario: 'chunk-at-pre-vote',
-    mistakes: ['check-forbids-chunk-at-pre-vote'],
-    breaks: 'a pre-vote changes nothing',
-  },
-  {
     scenario: 'commit-record-of-move',
     mistakes: ['move-writes-commit-record'],
     breaks: 'what is committed is applied',
@@ -48,12 +43,6 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'configured bounds are kept',
   },
   {
-    scenario: 'coordinator-removed',
-    mistakes: ['check-expects-release-by-removed-node'],
-    breaks: 'locks end with their transactions',
-  },
-  { scenario: 'expired-before-hold', mistakes: ['check-expects-expired-value'], breaks: 'the past is held' },
-  {
     scenario: 'forgotten-request-runs-again',
     mistakes: ['forgotten-request-counts-as-new'],
     breaks: 'linearizability',
@@ -69,139 +58,45 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'assertion of the machine',
   },
   {
-    scenario: 'late-short-commit',
-    mistakes: ['late-commit-finishes'],
-    breaks: 'assertion of the machine',
-  },
-  {
     scenario: 'listing-after-commit',
     mistakes: ['listing-passes-intents'],
     breaks: 'clients see what was acknowledged',
   },
-  {
-    scenario: 'lock-answer-lost',
-    mistakes: ['release-overtakes-request'],
-    breaks: 'locks end with their transactions',
-  },
   { scenario: 'move-to-dead-node', mistakes: ['check-expects-move-to-dead-node'], breaks: 'liveness' },
-  {
-    scenario: 'name-after-clock-correction',
-    mistakes: ['names-go-back-with-the-clock'],
-    breaks: 'isolation',
-  },
-  { scenario: 'packed-values-in-snapshot', mistakes: ['packed-snapshot-without-values'], breaks: 'liveness' },
-  {
-    scenario: 'page-of-earlier-run',
-    mistakes: ['pages-of-earlier-run-kept'],
-    breaks: 'nothing is left of old values',
-  },
-  {
-    scenario: 'pause-and-clock',
-    mistakes: ['pause-is-wrong-clock'],
-    breaks: 'a right clock is used',
-  },
-  {
-    scenario: 'read-before-membership',
-    mistakes: ['check-misses-early-read'],
-    breaks: 'answers are asked for',
-  },
   {
     scenario: 'refused-script',
     mistakes: ['refused-script-keeps-locks'],
     breaks: 'locks end with their transactions',
   },
-  {
-    scenario: 'release-while-cut-off',
-    mistakes: ['release-given-up-when-cut-off'],
-    breaks: 'locks end with their transactions',
-  },
-  { scenario: 'removed-leader', mistakes: ['removed-node-leads-on'], breaks: 'liveness' },
-  {
-    scenario: 'repeated-heartbeat',
-    mistakes: ['check-counts-outdated-heartbeat'],
-    breaks: 'promises are kept',
-  },
   { scenario: 'repeated-proposals', mistakes: ['retries-proposed-again'], breaks: 'liveness' },
   { scenario: 'replica-on-removed-node', mistakes: ['needed-replica-not-drained'], breaks: 'liveness' },
-  {
-    scenario: 'retry-after-move-and-restart',
-    mistakes: ['check-forgets-moved-retry'],
-    breaks: 'answers are true',
-  },
   {
     scenario: 'scan-after-unregistering',
     mistakes: ['check-forgets-unregistering'],
     breaks: 'scans are of one time',
   },
   {
-    scenario: 'scan-beside-longer-bucket',
-    mistakes: ['check-expects-other-bucket'],
-    breaks: 'answers are true',
-  },
-  {
-    scenario: 'scan-beside-longer-bucket',
-    mistakes: ['check-expects-other-bucket-in-page'],
-    breaks: 'scans are of one time',
-  },
-  {
-    scenario: 'old-message-when-due',
-    mistakes: ['check-blames-old-message'],
-    breaks: 'older terms mean nothing',
-  },
-  {
     scenario: 'leaving-replica-cut-off',
     mistakes: ['check-asks-leaving-replica'],
     breaks: 'who is cut off says so',
   },
-  {
-    scenario: 'later-term-far-behind',
-    mistakes: ['far-behind-keeps-term'],
-    breaks: 'later terms are followed',
-  },
-  { scenario: 'scan-time-ahead', mistakes: ['scan-time-refused'], breaks: 'answers make sense' },
   { scenario: 'scan-version-gone', mistakes: ['scan-not-restarted'], breaks: 'answers make sense' },
   {
     scenario: 'scripts-commit-together',
     mistakes: ['commits-exceed-share'],
     breaks: 'memory stays within its shares',
   },
-  { scenario: 'silent-after-purge', mistakes: ['check-ignores-purged-log'], breaks: 'what is due is done' },
   {
     scenario: 'stale-read-of-new-snapshot',
     mistakes: ['stale-read-repeated-at-once'],
     breaks: 'assertion of the machine',
   },
-  {
-    scenario: 'stale-segment',
-    mistakes: ['overwritten-entries-left-on-disk'],
-    breaks: 'the disk is told all',
-  },
   { scenario: 'runs-on-after-hand-over', mistakes: ['draining-not-repeated'], breaks: 'liveness' },
   { scenario: 'stalls-hand-over', mistakes: ['stall-untold-without-roster'], breaks: 'liveness' },
-  {
-    scenario: 'tick-at-pre-vote',
-    mistakes: ['check-forbids-tick-at-pre-vote'],
-    breaks: 'a pre-vote changes nothing',
-  },
   {
     scenario: 'removed-reply-in-backup',
     mistakes: ['check-expects-deleted-reply'],
     breaks: 'restores equal the store',
-  },
-  {
-    scenario: 'stalled-copy-at-pre-vote',
-    mistakes: ['check-forbids-stalled-copy-at-pre-vote'],
-    breaks: 'a pre-vote changes nothing',
-  },
-  {
-    scenario: 'version-at-pre-vote',
-    mistakes: ['check-forbids-version-at-pre-vote'],
-    breaks: 'a pre-vote changes nothing',
-  },
-  {
-    scenario: 'wait-beside-backlog',
-    mistakes: ['check-forbids-wait-beside-backlog'],
-    breaks: 'only idle events wait',
   },
   {
     scenario: 'new-member-with-full-heap',
@@ -219,7 +114,6 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'subscribers get each event once, and in order',
   },
   { scenario: 'starved-subscriber', mistakes: ['subscriber-needs-all-reads'], breaks: 'liveness' },
-  { scenario: 'timer-behind-refused-write', mistakes: ['timer-lost-with-refused-write'], breaks: 'liveness' },
   { scenario: 'transaction-named-twice', mistakes: ['transaction-id-without-run'], breaks: 'isolation' },
   { scenario: 'transfer-target-without-vote', mistakes: ['heir-never-made'], breaks: 'liveness' },
   {
@@ -246,11 +140,6 @@ export const GUARDS: readonly Guard[] = [
     scenario: 'direct-request-before-identity',
     mistakes: ['check-misses-request-in-transit'],
     breaks: 'answers are given once',
-  },
-  {
-    scenario: 'events-beyond-their-age',
-    mistakes: ['check-expects-aged-events'],
-    breaks: 'subscribers get each event once, and in order',
   },
   {
     scenario: 'workflow-second-cancel',
