@@ -159,6 +159,8 @@ export function startingGroup(
     ledIn: undefined,
     alarmAt: nextDeadline(raft),
     silenceCountsFrom: monotonicMs(now + 2 * electionTimeoutMs),
+    comparison: undefined,
+    timing: undefined,
     keyBytes: raft.group === META_GROUP ? 0 : bytesInMemory(measure(partition, 0)),
     paging: undefined,
     journal,

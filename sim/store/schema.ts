@@ -37,9 +37,13 @@ const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(nam
   Shape
 >;
 
-const node: Readonly<Record<keyof NodeSettings | 'ephemeralBytes', Shape>> = {
+const node: Readonly<Record<keyof NodeSettings | 'ephemeralBytes' | 'sendsNoProbes', Shape>> = {
   ...tuning,
   ephemeralBytes: count('The memory for ephemeral keys and locks.', 1),
+  sendsNoProbes: {
+    type: 'truth',
+    about: 'The nodes do not measure their health, as in an exhaustive model.',
+  },
   meta: { type: 'truth', about: 'Whether the cluster keeps its roster, in a meta partition.' },
   checksIdentity: {
     type: 'truth',
@@ -59,7 +63,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'record',
     about: 'The settings of every node.',
     fields: node,
-    optional: ['checksIdentity', 'ephemeralBytes', ...OPTIONAL_TUNABLES],
+    optional: ['checksIdentity', 'sendsNoProbes', 'ephemeralBytes', ...OPTIONAL_TUNABLES],
   },
   keys: count('How many keys the clients share.', 1, 100_000),
   readPercent: count('The percentage of operations that are reads.', 0, 100),

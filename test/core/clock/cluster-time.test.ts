@@ -67,6 +67,13 @@ describe('a node with a majority', () => {
     expect(errorAt(healthy, 10, wrongBy)).toBe(0);
   });
 
+  it('keeps its time when it reads the reports that have waited during its pause', () => {
+    const resumed = hear(healthy, clocks(5_000), [reading(100), reading(100)]);
+
+    expect(resumed.estimateMs).toBe(healthy.estimateMs);
+    expect(errorAt(resumed, 5_000, 0)).toBe(0);
+  });
+
   it('does not follow it however long it stays wrong', () => {
     let time = healthy;
     for (let at = 0; at < 60_000; at += 100) {

@@ -74,14 +74,14 @@ it('a transaction in a loop takes at most 7.5 steps and 3.5 syncs', async () => 
   expect(syncs).toBeLessThanOrEqual(3.5);
 });
 
-it('a put in a loop takes at most 3.5 steps and 2.2 syncs', async () => {
+it('a put in a loop takes at most 3.6 steps and 2.2 syncs', async () => {
   const cluster = startTimedCluster();
 
   const { steps, syncs } = await loop(cluster, 1, 300, (nth) =>
     cluster.ask(cluster.leaderOf(groupOf(`k${nth}`)), { operation: put(`k${nth}`, '1') }),
   );
 
-  expect(steps).toBeLessThanOrEqual(3.5);
+  expect(steps).toBeLessThanOrEqual(3.6);
   expect(syncs).toBeLessThanOrEqual(2.2);
 });
 

@@ -22,6 +22,7 @@ import {
   wholeState,
 } from '../../../core/wire/records/snapshot-chunk.js';
 import { bytes, set } from './support.js';
+import { atOnce, commit, decide, prepareHere, put, txn } from './transaction-support.js';
 import { storedOperation } from '../../../core/operations/stored-forms.js';
 
 const WINDOW = 640;
@@ -168,4 +169,22 @@ it('a partition that sends a range notes what joined writes change in it', () =>
   const after = apply(state, joined(set('x/a', null), set('y/b', null), set('x/c', null))).state;
 
   expect(after.ownership?.changed.size).toBe(2);
+});
+
+it('a joined commit that is too old does not close the record that it was to finish', () => {
+  let state = EMPTY_PARTITION;
+  for (const step of [
+    {
+      ...prepareHere('earlier', { writes: [put('a', bytes(1))] }),
+      participants: [{ group }, { group: groupId(2) }],
+    },
+    decide('earlier', commit({ node: nodeId(1), wall: wallMs(5_000), counter: 0 })),
+  ])
+    ({ state } = apply(state, step));
+  while (state.applied <= WINDOW) ({ state } = apply(state, set('x', bytes(0))));
+  const late = { ...atOnce('late', { writes: [put('b', bytes(2))] }), finishes: txn('earlier') };
+  const openAfter = (since: number): number =>
+    apply(state, joined({ ...late, since: logIndex(since) })).state.transactions.open.size;
+
+  expect([openAfter(1), openAfter(state.applied)]).toEqual([1, 0]);
 });
