@@ -11,35 +11,20 @@ import type { StoredRecord } from '../../core/machine/machine.js';
 import type { Log } from '../support/log.js';
 import { correctFolder } from './bit-correction.js';
 import { FolderDamaged } from './damage.js';
-import {
-  openScrubbedStorage,
-  type Repairs,
-  type ScrubbedStorage,
-  type Storage,
-  type StorageOptions,
-} from './open.js';
+import { openScrubbedStorage, type Repairs, type ScrubbedStorage, type StorageOptions } from './open.js';
 import { setAside } from './set-aside.js';
 import { resetState } from './state-reset.js';
 import { refusalFor } from './trouble.js';
 
-export interface OpenedData<Stored> {
-  readonly storage: Storage<Stored>;
-  readonly stored: readonly StoredRecord<Stored>[];
-}
-
-export interface ScrubbedData<Stored> extends OpenedData<Stored> {
+export interface ScrubbedData<Stored> {
   readonly storage: ScrubbedStorage<Stored>;
+  readonly stored: readonly StoredRecord<Stored>[];
 }
 
 export interface OpenDataOptions<Stored> extends StorageOptions<Stored> {
   /** Whether the cluster has other members, which have the data and would notice that this node has lost its copy. */
   readonly hasOthers: boolean;
   readonly log: Log;
-}
-
-/** @throws StartRefused */
-export function openData<Stored>(options: OpenDataOptions<Stored>): Promise<OpenedData<Stored>> {
-  return openScrubbedData(options, 'nothing');
 }
 
 /** @throws StartRefused */

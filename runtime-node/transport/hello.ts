@@ -13,9 +13,6 @@ import {
 } from '../../core/versions/cluster-version.js';
 import type { Decoded } from '../host/codec.js';
 
-/** Increases when a node of the previous version could not read the new messages. */
-export const PROTOCOL_VERSION: number = CLUSTER_VERSIONS[CLUSTER_VERSION].protocol;
-
 /** Enough for any hello, and small enough that an unknown client's first bytes cost nothing. */
 export const MAX_HELLO_BYTES = 4 << 10;
 

@@ -9,7 +9,7 @@ import {
   type Operation,
   type PartitionState,
 } from '../../../core/index.js';
-import { forEachUnpackedLeaf as forEachLeaf } from '../../../core/collections/tree-node.js';
+import { forEachLeaf, isPage } from '../../../core/collections/tree-node.js';
 import { bytesInMemory, measure } from '../../../core/partition/paging/paged-maps.js';
 import { sizeOfSpan } from '../../../core/partition/ranges/size.js';
 import { ask, execute, pass } from './kept-apart.js';
@@ -121,7 +121,7 @@ describe('although memory is not full', () => {
     forEachLeaf(
       groupOf(node.state, 1).partition.keys.root,
       '',
-      ({ keys }) => inMemory.push(keys !== undefined) > 0,
+      (leaf) => inMemory.push(!isPage(leaf)) > 0,
     );
     expect([inMemory.indexOf(true), inMemory.lastIndexOf(false)]).toEqual([32, 31]);
   });

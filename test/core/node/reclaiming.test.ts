@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { NodeOptions } from '../../../core/index.js';
-import { forEachUnpackedLeaf as forEachLeaf } from '../../../core/collections/tree-node.js';
+import { forEachLeaf } from '../../../core/collections/tree-node.js';
 import { ask, coldKeys, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, set, startReadyNode, type TestNode } from './support.js';

@@ -26,7 +26,6 @@ import {
   loaded,
   packedLeaf,
   type LoadedLeaf,
-  forEachUnpackedLeaf as releasedForEachLeaf,
 } from '../../../core/collections/tree-node.js';
 import { logIndex } from '../../../core/index.js';
 import type { KeyEntry, ValueReference } from '../../../core/operations/entries.js';
@@ -193,17 +192,6 @@ it('packs a large value between small ones, but leaves a huge leaf as it is', ()
   expect(looseBytesOf(measured(withValue(300_000), weigh, 0).root)).toBe(0);
 });
 
-it('a program of an earlier release finds keys and values in every leaf', () => {
-  const leaves: unknown[] = [];
-
-  releasedForEachLeaf(
-    packAll(mapSet(emptyOrderedMap(), 'a', entryOf(3))).root,
-    '',
-    (leaf) => leaves.push(leaf) > 0,
-  );
-
-  expect(leaves).toMatchObject([{ keys: ['a'], values: [entryOf(3)] }]);
-});
 
 it('an encoding cannot be replaced', () => {
   expect(() => defineEncoding(STORED_KEYS.number, () => ({ key: '', entry: 0 }))).toThrow(

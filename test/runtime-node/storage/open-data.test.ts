@@ -5,15 +5,15 @@ import { describe, expect, it } from 'vitest';
 
 import { writeNumber } from '../../../core/machine/units.js';
 import { FolderDamaged } from '../../../runtime-node/storage/damage.js';
-import { openData, type OpenedData } from '../../../runtime-node/storage/open-data.js';
+import { openScrubbedData, type ScrubbedData } from '../../../runtime-node/storage/open-data.js';
 import { recordingLog } from '../support/recording-log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { textCodec } from '../support/text-codec.js';
 
 const identity = { cluster: 'test', node: 1, partitions: 8, voters: [1, 2, 3] };
 
-function opened(folder: string, hasOthers: boolean, log = recordingLog()): Promise<OpenedData<string>> {
-  return openData({ folder, identity, codec: textCodec, isState: () => false, hasOthers, log });
+function opened(folder: string, hasOthers: boolean, log = recordingLog()): Promise<ScrubbedData<string>> {
+  return openScrubbedData({ folder, identity, codec: textCodec, isState: () => false, hasOthers, log }, 'nothing');
 }
 
 /** A folder with one record, and without the file that says how far its log goes. */

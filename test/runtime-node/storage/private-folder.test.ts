@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { expect, it } from 'vitest';
 
-import { openData } from '../../../runtime-node/storage/open-data.js';
+import { openScrubbedData } from '../../../runtime-node/storage/open-data.js';
 import { SILENT_LOG } from '../../../runtime-node/support/log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { textCodec } from '../support/text-codec.js';
@@ -12,13 +12,13 @@ const identity = { cluster: 'test', node: 1, partitions: 1, voters: [1] };
 const modeOf = (folder: string): number => statSync(folder).mode & 0o777;
 
 async function openAndClose(folder: string): Promise<void> {
-  const { storage } = await openData({
+  const { storage } = await openScrubbedData({
     folder,
     identity,
     codec: textCodec,
     hasOthers: false,
     log: SILENT_LOG,
-  });
+  }, 'nothing');
   await storage.close();
 }
 

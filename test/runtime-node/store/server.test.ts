@@ -61,7 +61,7 @@ describe('a node', () => {
 
     const reports = await askStatus([`http://127.0.0.1:${(other.address() as AddressInfo).port}`], 60_000);
 
-    expect(reports).toMatchObject([{ reason: expect.stringContaining('use `wavetank members`') }]);
+    expect(reports).toMatchObject([{ reason: expect.stringContaining('this server has no status') }]);
   });
 
   it('refuses to start on a folder in use, and leaves nothing behind', async () => {

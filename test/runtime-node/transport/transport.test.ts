@@ -13,7 +13,7 @@ import {
   type TransportOptions,
 } from '../../../runtime-node/index.js';
 import { createFrameReader, frameHeader } from '../../../runtime-node/transport/frame.js';
-import { encodeHello, PROTOCOL_VERSION } from '../../../runtime-node/transport/hello.js';
+import { encodeHello, protocolsAt } from '../../../runtime-node/transport/hello.js';
 import { packetFrame, PacketKind } from '../../../runtime-node/transport/packet.js';
 import { freePorts } from '../../support/free-ports.js';
 import { EXPIRED_CERT, SOUND_CERT, SOUND_KEY } from '../store/api/certificates.js';
@@ -117,7 +117,7 @@ function sent(body: Uint8Array): Buffer {
 }
 
 const hello = {
-  version: PROTOCOL_VERSION,
+  ...protocolsAt(9),
   cluster: 'test',
   node: 2,
   partitions: 8,

@@ -122,22 +122,13 @@ it.each([`# ${TITLE}`, TITLE])(
   },
 );
 
-it("nodes with a comment in their secret's file reach those without it, and those of an earlier release", async () => {
+it("nodes with a comment in their secret's file reach those without it, and none with another secret", async () => {
   const text = `# ${TITLE}\n${KEY}`;
-  const [commented, clean] = await Promise.all(
-    [text, KEY].map(async (one) =>
+  const [commented, clean, foreign] = await Promise.all(
+    [text, KEY, `${KEY}0`].map(async (one) =>
       handshakeOf(defined(nodeAuthOf({ nodeSecretFile: await fileOf(one) }, undefined))),
     ),
   );
-  const earlier = (secret: string): Handshake => {
-    const psk = createHash('sha256').update(secret).digest();
-    const client = { ...defined(clean).client, pskCallback: () => ({ psk, identity: 'wavetank' }) };
-    return {
-      ...defined(clean),
-      client,
-      server: { ...defined(clean).server, pskIdentityHint: undefined, pskCallback: () => psk },
-    };
-  };
   const connects = async (from: Handshake, to: Handshake) => {
     const { server } = createListener(
       to,
@@ -154,8 +145,7 @@ it("nodes with a comment in their secret's file reach those without it, and thos
 
   for (const [other, expected] of [
     [defined(clean), true],
-    [earlier(text), true],
-    [earlier(`# ${TITLE}`), false],
+    [defined(foreign), false],
   ] as const)
     expect([await connects(defined(commented), other), await connects(other, defined(commented))]).toEqual([
       expected,
