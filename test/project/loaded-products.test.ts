@@ -96,6 +96,7 @@ describe.each(['machine.ts', 'service.ts'])('for %s', (file) => {
 const TABLES_OF_FLAGS = [
   'core/messages/thread-post.ts',
   'core/operations/default-bounds.ts',
+  'core/settings/removed.ts',
   'core/settings/tuning.ts',
   'runtime-node/store/backups/options.ts',
   'runtime-node/store/kahuna-limits.ts',

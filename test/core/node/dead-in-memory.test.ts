@@ -118,11 +118,7 @@ describe('although memory is not full', () => {
     pass(node, 3_000);
 
     const inMemory: boolean[] = [];
-    forEachLeaf(
-      groupOf(node.state, 1).partition.keys.root,
-      '',
-      (leaf) => inMemory.push(!isPage(leaf)) > 0,
-    );
+    forEachLeaf(groupOf(node.state, 1).partition.keys.root, '', (leaf) => inMemory.push(!isPage(leaf)) > 0);
     expect([inMemory.indexOf(true), inMemory.lastIndexOf(false)]).toEqual([32, 31]);
   });
 

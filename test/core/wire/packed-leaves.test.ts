@@ -21,12 +21,7 @@ import {
   NEVER_USED,
   replaceLeaves,
 } from '../../../core/collections/paged-map.js';
-import {
-  forEachLeaf,
-  loaded,
-  packedLeaf,
-  type LoadedLeaf,
-} from '../../../core/collections/tree-node.js';
+import { forEachLeaf, loaded, packedLeaf, type LoadedLeaf } from '../../../core/collections/tree-node.js';
 import { logIndex } from '../../../core/index.js';
 import type { KeyEntry, ValueReference } from '../../../core/operations/entries.js';
 import { forEachNotDead } from '../../../core/partition/dead/walk.js';
@@ -191,7 +186,6 @@ it('packs a large value between small ones, but leaves a huge leaf as it is', ()
   expect(looseBytesOf(measured(withValue(70_000), weigh, 0).root)).toBeGreaterThan(70_000);
   expect(looseBytesOf(measured(withValue(300_000), weigh, 0).root)).toBe(0);
 });
-
 
 it('an encoding cannot be replaced', () => {
   expect(() => defineEncoding(STORED_KEYS.number, () => ({ key: '', entry: 0 }))).toThrow(

@@ -13,7 +13,10 @@ import { textCodec } from '../support/text-codec.js';
 const identity = { cluster: 'test', node: 1, partitions: 8, voters: [1, 2, 3] };
 
 function opened(folder: string, hasOthers: boolean, log = recordingLog()): Promise<ScrubbedData<string>> {
-  return openScrubbedData({ folder, identity, codec: textCodec, isState: () => false, hasOthers, log }, 'nothing');
+  return openScrubbedData(
+    { folder, identity, codec: textCodec, isState: () => false, hasOthers, log },
+    'nothing',
+  );
 }
 
 /** A folder with one record, and without the file that says how far its log goes. */

@@ -12,13 +12,16 @@ const identity = { cluster: 'test', node: 1, partitions: 1, voters: [1] };
 const modeOf = (folder: string): number => statSync(folder).mode & 0o777;
 
 async function openAndClose(folder: string): Promise<void> {
-  const { storage } = await openScrubbedData({
-    folder,
-    identity,
-    codec: textCodec,
-    hasOthers: false,
-    log: SILENT_LOG,
-  }, 'nothing');
+  const { storage } = await openScrubbedData(
+    {
+      folder,
+      identity,
+      codec: textCodec,
+      hasOthers: false,
+      log: SILENT_LOG,
+    },
+    'nothing',
+  );
   await storage.close();
 }
 

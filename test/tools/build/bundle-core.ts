@@ -22,7 +22,7 @@ const LIBRARY = /^(?!@noble\/hashes|protobufjs|long$|seedrandom)[@a-z](?!:)/i;
  */
 const USERS = {
   // `wavetank serve` reads these for every system.
-  flags: ['core/settings/tuning.ts', 'core/messages/thread-post.ts'],
+  flags: ['core/settings/tuning.ts', 'core/settings/removed.ts', 'core/messages/thread-post.ts'],
   client: [
     'runtime-node/client/index.ts',
     'runtime-node/cli/cluster/status.ts',
