@@ -15,15 +15,18 @@ export { defineWorkflow, type WorkflowMessage, type WorkflowState } from '../cor
 export type { Result, Target } from '../core/machine/target.js';
 export type { Flow, FlowStep } from '../core/workflows/flow.js';
 export type { Machine } from '../core/machine/machine.js';
-export { createClient } from './client/client.js';
-export { WavetankError } from './client/common/error.js';
-export { createMachineClient } from './client/machines/machine-client.js';
-export { createReplicatedClient, type ReplicatedClient } from './client/machines/replicated-client.js';
+export { createClient } from './store/client/client.js';
+export { WavetankError } from './service/client/error.js';
+export { createMachineClient } from './service/machine-clients/machine-client.js';
+export {
+  createReplicatedClient,
+  type ReplicatedClient,
+} from './service/machine-clients/replicated-client.js';
 export type { CommandContext } from '../core/replicated/context.js';
 export { entriesIn, type KeyRange } from '../core/replicated/key-ranges.js';
 export { defineReplicated } from '../sim/replicated/define.js';
 export type { CommandStep, ReadsOf, Replicated, ReplicatedDefinition } from '../sim/replicated/definition.js';
-export { defineExercise } from './exercises/define.js';
+export { defineExercise } from './tools/exercises/define.js';
 export type {
   Exercise,
   ExerciseDefinition,
@@ -31,11 +34,11 @@ export type {
   Stage,
   StageConditions,
   StageDefinition,
-} from './exercises/exercise.js';
+} from './tools/exercises/exercise.js';
 export { startEmbedded } from './store/embedded/embedded.js';
-export type { Leadership } from './machines/start-replicated.js';
+export type { Leadership } from './service/machines/start-replicated.js';
 export { startReplicated, type ReplicatedNode } from './store/replicated/start.js';
-export { defineSystem } from './machines/define.js';
+export { defineSystem } from './service/machines/define.js';
 export { entitySystem } from './store/systems.js';
 export { storm } from '../sim/store/arbitraries.js';
 export type { EntitySystem, EntitySystemOptions } from '../sim/store/entities/system.js';

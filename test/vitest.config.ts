@@ -7,7 +7,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { SHORT_SWEEP_FLAGS } from '../runtime-node/simulator/sweep/engine.js';
+import { SHORT_SWEEP_FLAGS } from '../runtime-node/service/sweep/engine.js';
 import { rankOf, shuffledRankOf } from './support/file-order.js';
 import { selectionOf } from './support/modes.js';
 

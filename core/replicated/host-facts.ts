@@ -6,7 +6,7 @@ import { bytesOfState, type Replica } from './replica.js';
 
 export interface HostFacts {
   /**
-   * The version of the data folder (`runtime-node/machines/upgrade.ts`). A node may send and store the formats of this version:
+   * The version of the data folder (`runtime-node/service/machines/upgrade.ts`). A node may send and store the formats of this version:
    * every node that takes its messages has finalized too. Nodes finalize at different moments, so an entry must say by itself how it
    * is applied.
    */

@@ -9,7 +9,7 @@ import { RUN_LIMITS, type RunLimits } from '../entities/run-limits.js';
 import { SESSION_LIMITS, type SessionLimits } from '../transactions/session-limits.js';
 
 const LIMITS = {
-  // Shares of the memory. A server takes them from its budget (`runtime-node/support/memory-budget.ts`).
+  // Shares of the memory. A server takes them from its budget (`runtime-node/adapter/support/memory-budget.ts`).
   /** The leases of all partitions, if this node leads them all. Further leases stay in their pages. */
   leaseBytes: 256 << 20,
   /** Likewise the timers of entities. Further ones stay in the records of their entities. */

@@ -14,18 +14,23 @@ import {
   RETRY_KEY_PREFIX,
   type IdPage,
   type PublishedEvent,
-} from '../protocol/entity-pages.js';
-import { runHandleOver, type Limits, type RunHandle, type WorkflowType } from '../protocol/run-handle.js';
-import { followRuns, queryOf, type ListedRun, type RunFilter } from '../protocol/run-views.js';
-import { codeOf, connect, failure, pathOf, pause } from './requests.js';
-import { createSubscriptions } from './subscriptions.js';
-import { LIMITS, RUN_FILTER, runCalls } from '../protocol/run-options.js';
+} from '../store/protocol/entity-pages.js';
+import {
+  runHandleOver,
+  type Limits,
+  type RunHandle,
+  type WorkflowType,
+} from '../store/protocol/run-handle.js';
+import { followRuns, queryOf, type ListedRun, type RunFilter } from '../store/protocol/run-views.js';
+import { codeOf, connect, failure, pathOf, pause } from '../store/browser/requests.js';
+import { createSubscriptions } from '../store/browser/subscriptions.js';
+import { LIMITS, RUN_FILTER, runCalls } from '../store/protocol/run-options.js';
 import { ANY, refuseUnknown, type Known } from '../../core/machine/known-options.js';
-import { checkingCalls, type Calls, type Refuse } from '../support/checking-calls.js';
+import { checkingCalls, type Calls, type Refuse } from '../adapter/support/checking-calls.js';
 import { NUMBER, TEXT } from '../../core/machine/value-checks.js';
 
-export type { WorkflowType } from '../protocol/run-handle.js';
-export type { RunFilter } from '../protocol/run-views.js';
+export type { WorkflowType } from '../store/protocol/run-handle.js';
+export type { RunFilter } from '../store/protocol/run-views.js';
 
 /** The options of `createBrowserClient`. */
 export interface BrowserClientOptions {

@@ -7,8 +7,8 @@ import { ExitCode } from './shared/exit-codes.js';
 import { endOnSignalsAsFirstProcess } from './shared/first-process.js';
 import { createProgram } from './program.js';
 import { exitCodeOf } from './shared/refuse.js';
-import { ownFaultIn } from '../support/own-fault.js';
-import { guardOutput } from '../support/terminal.js';
+import { ownFaultIn } from '../adapter/support/own-fault.js';
+import { guardOutput } from '../adapter/support/terminal.js';
 
 endOnSignalsAsFirstProcess();
 guardOutput();

@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import { packageVersion } from '../support/version.js';
+import { packageVersion } from '../adapter/support/version.js';
 import { cleanValues } from './shared/flag-values.js';
 import { limitHelpWidth } from './shared/help-width.js';
 

@@ -19,10 +19,10 @@ export type { WatchScope } from '../../core/watches/frames.js';
 export type { HistoryHold } from '../../core/watches/hold-records.js';
 export type { Flow, FlowStep } from '../../core/workflows/flow.js';
 export { defineWorkflow, type WorkflowMessage, type WorkflowState } from '../../core/workflows/workflow.js';
-export type { AdminOptions } from './admin-port.js';
-export type { CallOptions } from './common/call-options.js';
-export { createClient, type ApplicationClient, type WavetankClient } from './client.js';
-export { type ClientOptions } from './common/client-options.js';
+export type { AdminOptions } from '../store/client/admin-port.js';
+export type { CallOptions } from '../service/client/call-options.js';
+export { createClient, type ApplicationClient, type WavetankClient } from '../store/client/client.js';
+export { type ClientOptions } from '../service/client/client-options.js';
 export {
   changeMembers,
   listMembers,
@@ -30,18 +30,18 @@ export {
   type ClusterRequest,
   type ClusterResult,
   type MembersChange,
-} from './cluster-client.js';
-export type { RunHandle } from '../protocol/run-handle.js';
-export type { ListedRun, RunDescription } from '../protocol/run-views.js';
-export type { Entities, EntityClient, EntityHandle } from './entities.js';
-export { isWavetankError, WavetankError, type WavetankErrorCode } from './common/error.js';
-export type { HistoryHolds } from './history-holds.js';
-export type { Hold, HoldOptions, Holds } from './holds.js';
-export type { TlsOptions } from './common/http-connections.js';
-export type { KeyInfo, ReadOptions, SetOptions, WriteOptions } from './key-options.js';
-export type { DeleteResult, ExtendResult, Keys, KeyValue, SetResult } from './keys.js';
-export type { AcquireOptions, Lock, LockInfo, LockOptions, Locks } from './lock.js';
-export { createMachineClient, type MachineClient } from './machines/machine-client.js';
+} from '../store/client/cluster-client.js';
+export type { RunHandle } from '../store/protocol/run-handle.js';
+export type { ListedRun, RunDescription } from '../store/protocol/run-views.js';
+export type { Entities, EntityClient, EntityHandle } from '../store/client/entities.js';
+export { isWavetankError, WavetankError, type WavetankErrorCode } from '../service/client/error.js';
+export type { HistoryHolds } from '../store/client/history-holds.js';
+export type { Hold, HoldOptions, Holds } from '../store/client/holds.js';
+export type { TlsOptions } from '../service/client/http-connections.js';
+export type { KeyInfo, ReadOptions, SetOptions, WriteOptions } from '../store/client/key-options.js';
+export type { DeleteResult, ExtendResult, Keys, KeyValue, SetResult } from '../store/client/keys.js';
+export type { AcquireOptions, Lock, LockInfo, LockOptions, Locks } from '../store/client/lock.js';
+export { createMachineClient, type MachineClient } from '../service/machine-clients/machine-client.js';
 export type {
   ItemResult,
   KeyItem,
@@ -50,17 +50,25 @@ export type {
   ReadManyOptions,
   SetItem,
   ValueResult,
-} from './many-keys.js';
-export type { Partitioning } from './partitioning.js';
-export type { Page, RangeOptions, Ranges, Row, RowsOptions } from './ranges.js';
-export { createReplicatedClient, type ReplicatedClient } from './machines/replicated-client.js';
-export type { RunOptions, Script, ScriptResult, Scripts } from './scripts.js';
-export type { CreateSequenceOptions, ReserveOptions, Sequences, UpdateSequenceOptions } from './sequences.js';
-export type { SessionKeys } from './session-needs.js';
-export type { Session } from './session.js';
-export type { BeginOptions, TransactionOptions, Transactions } from './transactions.js';
-export type { Moment, ValueInput } from './values.js';
-export type { Watch, WatchOptions } from './watch.js';
-export type { PlacementReport } from '../protocol/placement-report.js';
-export type { RangeMap } from '../protocol/range-answers.js';
+} from '../store/client/many-keys.js';
+export type { Partitioning } from '../store/client/partitioning.js';
+export type { Page, RangeOptions, Ranges, Row, RowsOptions } from '../store/client/ranges.js';
+export {
+  createReplicatedClient,
+  type ReplicatedClient,
+} from '../service/machine-clients/replicated-client.js';
+export type { RunOptions, Script, ScriptResult, Scripts } from '../store/client/scripts.js';
+export type {
+  CreateSequenceOptions,
+  ReserveOptions,
+  Sequences,
+  UpdateSequenceOptions,
+} from '../store/client/sequences.js';
+export type { SessionKeys } from '../store/client/session-needs.js';
+export type { Session } from '../store/client/session.js';
+export type { BeginOptions, TransactionOptions, Transactions } from '../store/client/transactions.js';
+export type { Moment, ValueInput } from '../store/client/values.js';
+export type { Watch, WatchOptions } from '../store/client/watch.js';
+export type { PlacementReport } from '../store/protocol/placement-report.js';
+export type { RangeMap } from '../store/protocol/range-answers.js';
 export type * from './signature-types.js';

@@ -18,16 +18,16 @@ export type { RunStatus } from '../../core/workflows/run-state.js';
 export type { RunStep, RunSummary } from '../../core/workflows/run-view.js';
 export type { WorkflowControl } from '../../core/workflows/control.js';
 export type { WorkflowDefinition } from '../../core/workflows/workflow.js';
-export type { EntityRevision } from '../protocol/entity-revision.js';
-export type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../support/member-answers.js';
-export type { OutboxItem } from '../protocol/outbox-answers.js';
+export type { EntityRevision } from '../store/protocol/entity-revision.js';
+export type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../adapter/support/member-answers.js';
+export type { OutboxItem } from '../store/protocol/outbox-answers.js';
 export type {
   Move,
   PastMove,
   ReportedNode,
   ReportedPartition,
   ReportedRange,
-} from '../protocol/placement-report.js';
+} from '../store/protocol/placement-report.js';
 export type {
   KeySpaceRanges,
   LeaderOnly,
@@ -45,19 +45,19 @@ export type {
   SplitAnswer,
   SplitStatus,
   UnregisterAnswer,
-} from '../protocol/range-answers.js';
-export type { Limits } from '../protocol/run-handle.js';
-export type { StepFilter } from '../protocol/run-views.js';
-export type { CommonOptions } from './common/client-options.js';
-export type { ApplicationEntities, EntityAskOptions, EntityReadOptions } from './entities.js';
-export type { WavetankErrorDetails } from './common/error.js';
-export type { SnapshotFloor } from './holds.js';
-export type { SetConditions, SpaceOptions } from './key-options.js';
-export type { Owner } from './lock.js';
-export type { ItemOutcome } from './many-keys.js';
-export type { ReplicaMove } from './partitioning.js';
-export type { ScriptEntry, ScriptOutcomeName, ScriptParameters } from './scripts.js';
-export type { SetAllResult } from './session-batch.js';
-export type { RangeLockOptions, SessionLockOptions } from './session-needs.js';
-export type { SessionState } from './session.js';
-export type { Workflows } from './workflows.js';
+} from '../store/protocol/range-answers.js';
+export type { Limits } from '../store/protocol/run-handle.js';
+export type { StepFilter } from '../store/protocol/run-views.js';
+export type { CommonOptions } from '../service/client/client-options.js';
+export type { ApplicationEntities, EntityAskOptions, EntityReadOptions } from '../store/client/entities.js';
+export type { WavetankErrorDetails } from '../service/client/error.js';
+export type { SnapshotFloor } from '../store/client/holds.js';
+export type { SetConditions, SpaceOptions } from '../store/client/key-options.js';
+export type { Owner } from '../store/client/lock.js';
+export type { ItemOutcome } from '../store/client/many-keys.js';
+export type { ReplicaMove } from '../store/client/partitioning.js';
+export type { ScriptEntry, ScriptOutcomeName, ScriptParameters } from '../store/client/scripts.js';
+export type { SetAllResult } from '../store/client/session-batch.js';
+export type { RangeLockOptions, SessionLockOptions } from '../store/client/session-needs.js';
+export type { SessionState } from '../store/client/session.js';
+export type { Workflows } from '../store/client/workflows.js';

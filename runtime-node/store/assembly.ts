@@ -1,6 +1,6 @@
 /** The part of a node's start that `startServer` and `startEmbedded` share: its settings, its data folder, and its running machine. */
 
-import '../host/digests.js';
+import '../adapter/host/digests.js';
 import { fileKindOf, isStateKey, withDamagedChunks } from '../../core/actors/background-writer/journal.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
 import type { Stored } from '../../core/messages/disk.js';
@@ -8,16 +8,16 @@ import type { NodeMessage } from '../../core/messages/node-message.js';
 import type { NodeMachine } from '../../core/node/host.js';
 import type { NodeState } from '../../core/node/state.js';
 import { checkNodeOptions, type ThreadedNodeOptions } from '../../core/settings/options.js';
-import { executorInProcess, type Executor } from '../host/effect-executor.js';
-import { watchOwnHeap } from '../host/heap-watch.js';
-import { startHost, type StoragePort, type TransportPort } from '../host/host.js';
-import { DatabaseDamaged } from '../storage/damage.js';
-import { openScrubbedData, type OpenDataOptions, type ScrubbedData } from '../storage/open-data.js';
-import type { Scrubber } from '../storage/scrubber.js';
-import type { LiveHeap } from '../support/live-heap.js';
-import type { Log } from '../support/log.js';
-import type { OpenParts } from '../support/open-parts.js';
-import { StartRefused } from '../support/start-refused.js';
+import { executorInProcess, type Executor } from '../adapter/host/effect-executor.js';
+import { watchOwnHeap } from '../adapter/host/heap-watch.js';
+import { startHost, type StoragePort, type TransportPort } from '../adapter/host/host.js';
+import { DatabaseDamaged } from '../adapter/storage/damage.js';
+import { openScrubbedData, type OpenDataOptions, type ScrubbedData } from '../adapter/storage/open-data.js';
+import type { Scrubber } from '../adapter/storage/scrubber.js';
+import type { LiveHeap } from '../adapter/support/live-heap.js';
+import type { Log } from '../adapter/support/log.js';
+import type { OpenParts } from '../adapter/support/open-parts.js';
+import { StartRefused } from '../adapter/support/start-refused.js';
 import type { NodeHost, WorkCounts } from './node-host.js';
 import { watchDamage } from './observe/damage-watch.js';
 import { watchDisk, type DiskWatch } from './observe/disk-watch.js';

@@ -8,7 +8,7 @@ import type { NodeOptions } from '../../core/settings/options.js';
 import type { Interruptions } from '../../sim/recording/format.js';
 import { hashNodeStep } from '../../sim/store/trace/step-hash.js';
 import { REDACTED, redactEvent, redactStep } from '../../sim/store/trace/redaction.js';
-import { UNCHANGED, type Capture } from '../recorder/capture.js';
+import { UNCHANGED, type Capture } from '../adapter/recorder/capture.js';
 
 type NodeStep = Step<NodeState, NodeEffect>;
 

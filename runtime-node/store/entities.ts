@@ -7,9 +7,9 @@ import type { AnyEntity } from '../../core/machine/entity.js';
 import { describeEntityKey, parseEntityKey } from '../../core/operations/entity-command.js';
 import type { NodeOptions } from '../../core/settings/options.js';
 import { DEFAULT_TUNING, type NodeTuning } from '../../core/settings/tuning.js';
-import { createSupervisor, type Supervisor } from '../host/supervisor.js';
-import { SILENT_LOG, type Log } from '../support/log.js';
-import { saySeldom } from '../support/rate-limited-log.js';
+import { createSupervisor, type Supervisor } from '../adapter/host/supervisor.js';
+import { SILENT_LOG, type Log } from '../adapter/support/log.js';
+import { saySeldom } from '../adapter/support/rate-limited-log.js';
 
 const LOG_EVERY_MS = 10_000;
 

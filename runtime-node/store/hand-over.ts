@@ -1,6 +1,6 @@
 /** Before a planned stop, a node transfers its leaderships, so that clients notice no election. */
 
-import type { Log } from '../support/log.js';
+import type { Log } from '../adapter/support/log.js';
 import type { NodeHost } from './node-host.js';
 import type { NodeService } from './node-service.js';
 import { untilSessionsEnd } from './session-drain.js';

@@ -1,7 +1,7 @@
 /** The default limits of Kahuna 1.15.0, the server whose API the store implements, where they are stricter than Wavetank's. */
 
 import type { NodeTuning } from '../../core/settings/tuning.js';
-import type { ClientLimits } from '../http/limits.js';
+import type { ClientLimits } from '../service/http/limits.js';
 
 /** Kahuna's stricter limits, as options of `startServer`. They are the same as `--set limits=kahuna`. */
 export const KAHUNA_LIMITS: { readonly limits: Partial<ClientLimits>; readonly tuning: Partial<NodeTuning> } =

@@ -8,9 +8,9 @@ import {
   type InternalLimits,
 } from '../../core/settings/internal-limits.js';
 import { DEFAULT_TUNING, type FullTuning, type TunableName } from '../../core/settings/tuning.js';
-import type { Log } from '../support/log.js';
-import { shareOf, type Owner } from '../support/memory-budget.js';
-import { heapLimit, physicalMemory } from '../support/memory-limit.js';
+import type { Log } from '../adapter/support/log.js';
+import { shareOf, type Owner } from '../adapter/support/memory-budget.js';
+import { heapLimit, physicalMemory } from '../adapter/support/memory-limit.js';
 
 /** The heap of a small record, such as a log entry without its payload. */
 const RECORD_BYTES = 400;

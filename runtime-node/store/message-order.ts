@@ -4,7 +4,7 @@ import type { NodeMessage } from '../../core/messages/node-message.js';
 import type { RepairMessage } from '../../core/messages/repair.js';
 import type { Outcome } from '../../core/operations/command.js';
 import { valueBytesIn } from '../../core/operations/operation.js';
-import type { MessageOrder } from '../transport/options.js';
+import type { MessageOrder } from '../adapter/transport/options.js';
 
 /** A message above this size counts as large, because sending it would delay the heartbeats behind it. */
 const LARGE_BYTES = 64 << 10;

@@ -1,9 +1,9 @@
 /** Assembles all Prometheus metrics of a node, for `GET /metrics`. */
 
-import { counter, gauge, renderMetrics, type MetricFamily } from '../support/exposition.js';
-import { processFamilies } from '../support/process-metrics.js';
-import { heapFamilies, type HeapStatus } from '../host/heap-watch.js';
-import { healthFamilies, type HealthReport } from '../host/node-health.js';
+import { counter, gauge, renderMetrics, type MetricFamily } from '../adapter/support/exposition.js';
+import { processFamilies } from '../adapter/support/process-metrics.js';
+import { heapFamilies, type HeapStatus } from '../adapter/host/heap-watch.js';
+import { healthFamilies, type HealthReport } from '../adapter/host/node-health.js';
 import type { DamageStatus, NodeHost } from './node-host.js';
 import {
   diskFamilies,
@@ -11,14 +11,14 @@ import {
   stallFamilies,
   type DiskReading,
   type Stall,
-} from '../host/common-metrics.js';
+} from '../adapter/host/common-metrics.js';
 import { entityFamilies } from './observe/entity-metrics.js';
 import { lackingOn } from './observe/lacking-code.js';
 import { nodeFamilies, type NodeReadings } from './observe/node-metrics.js';
 import type { RequestMetrics } from './observe/request-metrics.js';
 import { rangeFamilies } from './ranges/metrics.js';
 import type { RangeService } from './ranges/service.js';
-import { upgradeFamilies } from '../upgrades/reporting.js';
+import { upgradeFamilies } from '../adapter/upgrades/reporting.js';
 import { clusterVersionOf } from './upgrades/node-upgrade.js';
 
 export interface Readings {

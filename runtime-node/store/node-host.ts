@@ -3,10 +3,10 @@
 import type { LackingCode } from '../../core/actors/entities/lacking.js';
 import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
 import type { NodeState } from '../../core/node/state.js';
-import type { HeapStatus } from '../host/heap-watch.js';
-import type { Host } from '../host/host.js';
-import type { ScrubStatus } from '../storage/scrubber.js';
-import type { MetricFamily } from '../support/exposition.js';
+import type { HeapStatus } from '../adapter/host/heap-watch.js';
+import type { Host } from '../adapter/host/host.js';
+import type { ScrubStatus } from '../adapter/storage/scrubber.js';
+import type { MetricFamily } from '../adapter/support/exposition.js';
 
 export interface WorkCounts {
   turns: number;

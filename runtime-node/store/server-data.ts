@@ -9,18 +9,18 @@ import { storedRoster } from '../../core/node/restore.js';
 import { nodeOfMember } from '../../core/placement/member-id.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeOptions, ThreadedNodeOptions } from '../../core/settings/options.js';
-import type { Supervisor } from '../host/supervisor.js';
-import { sourceFor } from '../modules/trace-source.js';
-import { openRecorder, type Recorder } from '../recorder/recorder.js';
-import type { Security } from '../security/security.js';
-import type { ScrubbedData } from '../storage/open-data.js';
-import type { Log } from '../support/log.js';
-import { isLittleMemory, memoryLimit } from '../support/memory-limit.js';
-import type { OpenParts } from '../support/open-parts.js';
+import type { Supervisor } from '../adapter/host/supervisor.js';
+import { sourceFor } from '../service/modules/trace-source.js';
+import { openRecorder, type Recorder } from '../adapter/recorder/recorder.js';
+import type { Security } from '../service/security/security.js';
+import type { ScrubbedData } from '../adapter/storage/open-data.js';
+import type { Log } from '../adapter/support/log.js';
+import { isLittleMemory, memoryLimit } from '../adapter/support/memory-limit.js';
+import type { OpenParts } from '../adapter/support/open-parts.js';
 import { openNodeData } from './assembly.js';
 import { nodeCapture } from './capture.js';
 import { nodeOptionsOf, type ServerOptions } from './server-options.js';
-import { refuseOldPeers, versionToJoin, type KnownMember } from '../upgrades/peer-versions.js';
+import { refuseOldPeers, versionToJoin, type KnownMember } from '../adapter/upgrades/peer-versions.js';
 import { nodeUpgrade, type NodeUpgrade } from './upgrades/node-upgrade.js';
 
 export interface ServerData {

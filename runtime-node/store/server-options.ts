@@ -10,13 +10,18 @@ import {
   type NodeOptions,
   type ThreadedNodeOptions,
 } from '../../core/settings/options.js';
-import type { StoragePort } from '../host/host.js';
-import type { Supervisor } from '../host/supervisor.js';
-import { ADDRESS, PROCESS, REQUIRED_OF_PROCESS, type ProcessOptions } from '../machines/process-options.js';
+import type { StoragePort } from '../adapter/host/host.js';
+import type { Supervisor } from '../adapter/host/supervisor.js';
+import {
+  ADDRESS,
+  PROCESS,
+  REQUIRED_OF_PROCESS,
+  type ProcessOptions,
+} from '../service/machines/process-options.js';
 import type { PageOptions } from './live/live-server.js';
-import type { DatabaseEngine } from '../storage/database.js';
-import { formatAddress, type Address } from '../support/address.js';
-import { memoryLimit } from '../support/memory-limit.js';
+import type { DatabaseEngine } from '../adapter/storage/database.js';
+import { formatAddress, type Address } from '../adapter/support/address.js';
+import { memoryLimit } from '../adapter/support/memory-limit.js';
 import { checkedOptions } from './assembly.js';
 import { BACKUPS, type BackupOptions } from './backups/options.js';
 import { hosting } from './entities.js';
@@ -25,7 +30,7 @@ import type { TracingOptions } from './observe/tracing-options.js';
 import type { ThreadOptions } from './threads/options.js';
 import { tuningOption } from './tuning-option.js';
 import type { AnyEffect } from '../../core/machine/effect.js';
-import { CLIENT_LIMIT_NAMES } from '../http/limits.js';
+import { CLIENT_LIMIT_NAMES } from '../service/http/limits.js';
 import {
   ANY,
   knownByName,

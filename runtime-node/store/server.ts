@@ -18,33 +18,33 @@ import type { ClientAnswer, ClientCall } from '../../core/operations/command.js'
 import { DEFAULT_LIMITS } from '../../core/settings/internal-limits.js';
 import { withDefaultTuning } from '../../core/settings/options.js';
 import type { LiveReport } from '../../sim/page/live-report.js';
-import type { Api } from '../http/listening.js';
-import { watchSettingsOf } from '../http/watch-limits.js';
+import type { Api } from '../service/http/listening.js';
+import { watchSettingsOf } from '../service/http/watch-limits.js';
 import { serveLivePage } from './live/live-server.js';
 import { createMonitor, type Monitor } from './live/monitor.js';
 import { followPlacement } from './live/placement-tables.js';
-import type { ServerStatus } from '../protocol/server-status.js';
-import { recordingFolderOf } from '../recorder/recorder.js';
-import { warnOfOpenAdmin } from '../security/admin-guard.js';
-import { openSecurity, type Security } from '../security/security.js';
-import { formatAddress, isEverywhere, type Address } from '../support/address.js';
-import { memoryLimit } from '../support/memory-limit.js';
-import { startParts, type OpenParts } from '../support/open-parts.js';
-import { packageVersion } from '../support/version.js';
-import { restOfHeap } from '../host/heap-watch.js';
-import type { Supervisor } from '../host/supervisor.js';
+import type { ServerStatus } from './protocol/server-status.js';
+import { recordingFolderOf } from '../adapter/recorder/recorder.js';
+import { warnOfOpenAdmin } from '../service/security/admin-guard.js';
+import { openSecurity, type Security } from '../service/security/security.js';
+import { formatAddress, isEverywhere, type Address } from '../adapter/support/address.js';
+import { memoryLimit } from '../adapter/support/memory-limit.js';
+import { startParts, type OpenParts } from '../adapter/support/open-parts.js';
+import { packageVersion } from '../adapter/support/version.js';
+import { restOfHeap } from '../adapter/host/heap-watch.js';
+import type { Supervisor } from '../adapter/host/supervisor.js';
 import { createApi } from './api.js';
 import { assembleNode } from './assembly.js';
 import { createBackupService, type BackupService } from './backups/service.js';
-import type { EffectProcesses } from '../effects/processes.js';
+import type { EffectProcesses } from '../service/effects/processes.js';
 import { handOver } from './hand-over.js';
 import type { NodeHost } from './node-host.js';
 import { createNodeService, type NodeService, type Surroundings } from './node-service.js';
 import { watchClock } from './observe/clock-watch.js';
 import { watchCpu } from './observe/cpu-watch.js';
 import { healthReportOf } from './observe/health-report.js';
-import { watchHealth } from '../host/node-health.js';
-import { watchOverload } from '../host/overload-watch.js';
+import { watchHealth } from '../adapter/host/node-health.js';
+import { watchOverload } from '../adapter/host/overload-watch.js';
 import { hostRequest } from '../../core/messages/admin.js';
 import { watchSpareCpu } from './observe/spare-cpu.js';
 import { watchIdentity } from './observe/identity-watch.js';
@@ -61,7 +61,7 @@ import { superviseServer } from './untrusted.js';
 import { createWatchService, type WatchService } from './watches/service.js';
 import { entitiesIn, supervisorFor } from './entities.js';
 import { refuseUnknown } from '../../core/machine/known-options.js';
-import { StartRefused } from '../support/start-refused.js';
+import { StartRefused } from '../adapter/support/start-refused.js';
 
 /** A running node of the store, as `startServer` returns it. */
 export interface Server {
@@ -157,7 +157,7 @@ async function openEffectProcesses(
 ): Promise<EffectProcesses | undefined> {
   const { effectProcesses: asked, entities = [], log } = options;
   if (asked === undefined || !entities.some(isEffect)) return undefined;
-  const { childrenOf, startEffectProcesses } = await import('../effects/processes.js');
+  const { childrenOf, startEffectProcesses } = await import('../service/effects/processes.js');
   const processes = startEffectProcesses(childrenOf(asked, options), log);
   parts.add('effect processes', processes.stop);
   return processes;

@@ -7,7 +7,7 @@ import {
   type EntitySystem,
   type EntitySystemOptions,
 } from '../../sim/store/entities/system.js';
-import { timeLimitOf } from '../host/time-limit.js';
+import { timeLimitOf } from '../adapter/host/time-limit.js';
 import type { AnyEffect } from '../../core/machine/effect.js';
 
 /** The time limit of a handler in simulation. It is far above what a correct handler takes, so that a busy computer changes no verdict. */

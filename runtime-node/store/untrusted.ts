@@ -4,10 +4,10 @@ import { UNTRUSTED } from '../../core/machine/supervision.js';
 import { hostRequest } from '../../core/messages/admin.js';
 import type { NodeEffect, NodeMachine } from '../../core/node/host.js';
 import { refusalOf } from '../../core/operations/operation.js';
-import { retireWhenUntrusted } from '../host/retirement.js';
-import { PROCESS_TRUST, type Supervisor, type Trust } from '../host/supervisor.js';
-import type { Log } from '../support/log.js';
-import type { Transport } from '../transport/transport.js';
+import { retireWhenUntrusted } from '../adapter/host/retirement.js';
+import { PROCESS_TRUST, type Supervisor, type Trust } from '../adapter/host/supervisor.js';
+import type { Log } from '../adapter/support/log.js';
+import type { Transport } from '../adapter/transport/transport.js';
 import type { NodeHost } from './node-host.js';
 import type { NodeService } from './node-service.js';
 

@@ -1,12 +1,12 @@
 /** `wavetank/test`: runs many simulations as `wavetank sim` does, from Vitest, Jest and `node:test`. */
 
-import { cloneIntoThisRealm } from '../support/realm.js';
-import { raiseDefaultTimeout } from '../simulator/check/runner-timeout.js';
+import { cloneIntoThisRealm } from '../adapter/support/realm.js';
+import { raiseDefaultTimeout } from '../service/check/runner-timeout.js';
 
-export { check } from '../systems/check.js';
-export type { CheckOptions } from '../simulator/check/options.js';
-export { grade, type GradeOptions } from '../exercises/grade.js';
-export type { Grade, StageFailure, StageGrade } from '../exercises/result.js';
+export { check } from '../tools/systems/check.js';
+export type { CheckOptions } from '../service/check/options.js';
+export { grade, type GradeOptions } from '../tools/exercises/grade.js';
+export type { Grade, StageFailure, StageGrade } from '../tools/exercises/result.js';
 
 raiseDefaultTimeout();
 cloneIntoThisRealm();

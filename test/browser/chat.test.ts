@@ -8,8 +8,8 @@ import type { AddressInfo } from 'node:net';
 import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../support/free-ports.js';
-import { ISSUER, newIssuer } from '../runtime-node/security/jwts.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { ISSUER, newIssuer } from '../runtime-node/service/security/jwts.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { launch } from './driving.js';
 
 const MAIN = resolve('dist/runtime-node/cli/main.js');

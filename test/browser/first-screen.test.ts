@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { describeMs } from '../../sim/story/rows.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { staleRead } from '../sim/page/viewing.js';
 import { expectAccessible } from './accessible.js';
 import { click, launch, PAGE_URL, visit } from './driving.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { expectAccessible } from './accessible.js';
 import { click, launch, PAGE_URL, panel, settled, visit } from './driving.js';
 import { COMMAND, EXAMPLES, projectWithExamples, served } from './serving.js';

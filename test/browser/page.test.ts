@@ -12,7 +12,7 @@ import { defineEntity, defineWorkflow } from '../../core/index.js';
 import { createBrowserClient } from '../../runtime-node/browser/index.js';
 import { createClient } from '../../runtime-node/client/index.js';
 import { createRealCluster } from '../integration/real-cluster.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { staleRead, traceOf } from '../sim/page/viewing.js';
 import { expectAccessible } from './accessible.js';
 import { choose, click, launch, leaders, PAGE_URL, panel, playUntil, settled, visit } from './driving.js';

@@ -20,5 +20,5 @@ const actions = [
 ];
 await visit(page, `${PAGE_URL}#us=9062000&node=${other}&actions=${JSON.stringify(actions)}`);
 await page.locator('.progress:empty').waitFor({ state: 'attached' });
-await page.screenshot({ path: 'runtime-node/page/screenshot.png' });
+await page.screenshot({ path: 'runtime-node/tools/page/screenshot.png' });
 await browser.close();

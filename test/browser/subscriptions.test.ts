@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { createRealCluster, MAIN } from '../integration/real-cluster.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { untilLevel } from '../upgrades/level.js';
 import { releaseProgram } from '../upgrades/release.js';
 import { launch } from './driving.js';

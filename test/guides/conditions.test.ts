@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { loadSystem } from '../../runtime-node/systems/load-system.js';
+import { loadSystem } from '../../runtime-node/tools/systems/load-system.js';
 import { parseTrace, recordSystem } from '../../sim/index.js';
 import { buildTimeline } from '../sim/store/trace/store-timeline.js';
 import { subjectOf } from '../../sim/system/plain-subject.js';

@@ -49,7 +49,7 @@ describe('the manual', () => {
       readdirSync(join(ROOT, parent), { withFileTypes: true })
         .filter((entry) => entry.isDirectory() && entry.name !== 'docs')
         .map(({ name }) => `${parent}/${name}`)
-        .flatMap((folder) => (folder === 'runtime-node/simulator' ? foldersIn(folder) : folder));
+        .flatMap((folder) => (folder === 'runtime-node/tester' ? foldersIn(folder) : folder));
     const ofOtherProduct = (parent: string): readonly string[] =>
       foldersIn(parent).filter(
         (folder) => folderOf(folder) !== undefined && productOf(folder) !== productOf(parent),

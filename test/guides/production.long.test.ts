@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 
 import { expect, it, onTestFinished } from 'vitest';
 
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { freePorts } from '../support/free-ports.js';
 import { blocksOf, fileOf } from './blocks.js';
 

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { createClient } from '../../runtime-node/client/index.js';
 import { startNode } from '../runtime-node/store/backups/backed-up.js';
 import { mockS3 } from '../runtime-node/store/backups/mock-s3.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
 
 const MAIN = join(import.meta.dirname, '../../dist/runtime-node/cli/main.js');

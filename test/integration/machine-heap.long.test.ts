@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
 
 const PACKAGE = JSON.stringify(new URL('../../dist/runtime-node/wavetank.js', import.meta.url).href);

@@ -9,7 +9,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { expect, it, onTestFailed, onTestFinished, vi } from 'vitest';
 
 import { createClient, createReplicatedClient, defineEntity } from '../../runtime-node/client/index.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { methodOf } from '../tools/bench/grpc-wire.js';
 import { createRealCluster, UNHURRIED_FLAGS } from './real-cluster.js';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { AVOID_HEADER } from '../../runtime-node/support/avoid-header.js';
+import { AVOID_HEADER } from '../../runtime-node/adapter/support/avoid-header.js';
 import { createRealCluster } from './real-cluster.js';
 
 const QUEUE = join(__dirname, '../../runtime-node/examples/replicated-queue.ts');

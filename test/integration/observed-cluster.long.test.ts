@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import { createClient, readRecording } from '../../runtime-node/index.js';
 import type { LiveReport } from '../../sim/page/live-report.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
 
 const MAIN = fileURLToPath(new URL('../../dist/runtime-node/cli/main.js', import.meta.url));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createReplicatedClient } from '../../runtime-node/wavetank.js';
 import { mockS3 } from '../runtime-node/store/backups/mock-s3.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { machineCluster, type MachineCluster } from '../upgrades/machine-cluster.js';
 import { run } from '../upgrades/program.js';
 import { createRealCluster, type RealCluster } from './real-cluster.js';

@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import { importFile } from '../../runtime-node/modules/load-module.js';
+import { importFile } from '../../runtime-node/service/modules/load-module.js';
 import { createReplicatedClient, type Replicated } from '../../runtime-node/wavetank.js';
 import { system as map } from '../tools/bench/replicated-map.js';
 import { createRealCluster, MAIN } from './real-cluster.js';

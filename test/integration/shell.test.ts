@@ -6,7 +6,7 @@ import { stripVTControlCharacters } from 'node:util';
 
 import { expect, it } from 'vitest';
 
-import { realNode } from '../runtime-node/support/real-node.js';
+import { realNode } from '../runtime-node/adapter/support/real-node.js';
 
 const MAIN = join(import.meta.dirname, '../../dist/runtime-node/cli/main.js');
 

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { importFile } from '../../runtime-node/modules/load-module.js';
+import { importFile } from '../../runtime-node/service/modules/load-module.js';
 import { createClient, createReplicatedClient, type Entity } from '../../runtime-node/wavetank.js';
 import { createRealCluster } from './real-cluster.js';
 import { serviceFile } from './service-file.js';

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import { createClient } from '../../runtime-node/client/index.js';
 import { freePorts } from '../support/free-ports.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
 
 const MAIN = join(import.meta.dirname, '../../dist/runtime-node/cli/main.js');

@@ -7,8 +7,8 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { program } from '../../runtime-node/processes/index.js';
-import { writeProject } from '../runtime-node/simulator/programs/projects.js';
-import { runWith, valuesOf } from '../runtime-node/simulator/programs/support.js';
+import { writeProject } from '../runtime-node/tester/programs/projects.js';
+import { runWith, valuesOf } from '../runtime-node/tester/programs/support.js';
 import { addonProgram, compile, outcomeOf, saidBy, writeAddon, type AddonProject } from './addons.js';
 
 const IS_X64 = process.arch === 'x64';

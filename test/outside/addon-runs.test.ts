@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { check, defineProcesses, program } from '../../runtime-node/processes/index.js';
 import type { Fault } from '../../sim/scenario/fault.js';
-import { runWith, valuesOf } from '../runtime-node/simulator/programs/support.js';
+import { runWith, valuesOf } from '../runtime-node/tester/programs/support.js';
 import { addonProgram, outcomeOf, saidBy, writeAddon, type AddonProject } from './addons.js';
 
 const kill = (atMs: number): Fault => ({

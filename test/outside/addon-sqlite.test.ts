@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../sim/scenario/fault.js';
-import { runWith } from '../runtime-node/simulator/programs/support.js';
+import { runWith } from '../runtime-node/tester/programs/support.js';
 import { addonProgram, outcomeOf, type AddonProject } from './addons.js';
 
 /** `run(sql)` gives the last value of the last row, with 1 for "ok". It throws the error of SQLite. */

@@ -5,8 +5,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { program, type Program, type ProgramOptions } from '../../runtime-node/processes/index.js';
 import type { Fault } from '../../sim/scenario/fault.js';
-import { writeProject } from '../runtime-node/simulator/programs/projects.js';
-import { runWith, valuesOf, type Outcome } from '../runtime-node/simulator/programs/support.js';
+import { writeProject } from '../runtime-node/tester/programs/projects.js';
+import { runWith, valuesOf, type Outcome } from '../runtime-node/tester/programs/support.js';
 
 const HEADERS =
   'arpa/inet dirent dlfcn errno fcntl netdb pthread stdio stdlib string sys/auxv sys/file sys/mman sys/random sys/stat sys/syscall time unistd';

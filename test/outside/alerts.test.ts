@@ -10,7 +10,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
 import { serviceFile } from '../integration/service-file.js';
 import { DEPLOY } from '../runtime-node/deploy/files.js';
-import { writeProject } from '../runtime-node/simulator/programs/projects.js';
+import { writeProject } from '../runtime-node/tester/programs/projects.js';
 import { needProgram } from './programs.js';
 
 const RULES = join(DEPLOY, 'monitoring/alerts.yaml');

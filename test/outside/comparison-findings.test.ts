@@ -2,15 +2,15 @@
 
 import { expect, it } from 'vitest';
 import { httpService, postgres, redis } from '../../runtime-node/processes/index.js';
-import { reportRun } from '../../runtime-node/simulator/sweep/explain.js';
-import { inOwnTask } from '../../runtime-node/support/own-task.js';
+import { reportRun } from '../../runtime-node/service/sweep/explain.js';
+import { inOwnTask } from '../../runtime-node/adapter/support/own-task.js';
 import { reportFailure, type FailureReport } from '../../sim/story/report.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
 import { runSystem } from '../../sim/system/run.js';
 import { findingsOfComparison } from '../../sim/sweep/comparison-summary.js';
 import { failureText } from '../../sim/story/report-text.js';
-import { ASK, compare, POOL, systemOf, type Service } from '../runtime-node/simulator/comparison/support.js';
-import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { ASK, compare, POOL, systemOf, type Service } from '../runtime-node/tester/comparison/support.js';
+import { useFolder } from '../runtime-node/tester/programs/support.js';
 import { POSTGRES } from './databases.js';
 
 const folder = useFolder();

@@ -2,13 +2,13 @@
 
 import { expect, it } from 'vitest';
 import { postgres } from '../../runtime-node/processes/index.js';
-import { reportRun } from '../../runtime-node/simulator/sweep/explain.js';
-import { inOwnTask } from '../../runtime-node/support/own-task.js';
+import { reportRun } from '../../runtime-node/service/sweep/explain.js';
+import { inOwnTask } from '../../runtime-node/adapter/support/own-task.js';
 import { comparisonLines } from '../../sim/sweep/comparison-summary.js';
 import { failureText } from '../../sim/story/report-text.js';
 import { chooseVariant } from '../../sim/system/choose-variant.js';
-import { compare, POOL, systemOf } from '../runtime-node/simulator/comparison/support.js';
-import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { compare, POOL, systemOf } from '../runtime-node/tester/comparison/support.js';
+import { useFolder } from '../runtime-node/tester/programs/support.js';
 import { POSTGRES } from './databases.js';
 
 const folder = useFolder();

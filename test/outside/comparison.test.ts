@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import { postgres, valkey } from '../../runtime-node/processes/index.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
 import { chooseVariant } from '../../sim/system/choose-variant.js';
-import { compare, POOL, systemOf, type Service } from '../runtime-node/simulator/comparison/support.js';
-import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { compare, POOL, systemOf, type Service } from '../runtime-node/tester/comparison/support.js';
+import { useFolder } from '../runtime-node/tester/programs/support.js';
 import { POSTGRES, VALKEYS } from './databases.js';
 
 const folder = useFolder();

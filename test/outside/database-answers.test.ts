@@ -8,14 +8,14 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineProcesses, postgres, program } from '../../runtime-node/processes/index.js';
-import { SWEEP_WORKER } from '../../runtime-node/systems/workers.js';
-import { inOwnTask } from '../../runtime-node/support/own-task.js';
-import { runSweep } from '../../runtime-node/simulator/sweep/sweep.js';
+import { SWEEP_WORKER } from '../../runtime-node/tools/systems/workers.js';
+import { inOwnTask } from '../../runtime-node/adapter/support/own-task.js';
+import { runSweep } from '../../runtime-node/service/sweep/sweep.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
 import { runSystem } from '../../sim/system/run.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { freePorts } from '../support/free-ports.js';
-import { ROOT, useFolder } from '../runtime-node/simulator/programs/support.js';
+import { ROOT, useFolder } from '../runtime-node/tester/programs/support.js';
 import { POSTGRES, VALKEYS, WITH_PG, WITH_VALKEY } from './databases.js';
 import { TWO_SESSIONS } from './two-sessions.js';
 

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ROOT } from '../runtime-node/simulator/programs/support.js';
+import { ROOT } from '../runtime-node/tester/programs/support.js';
 import { BUGS, systemWith } from '../tools/databases/bugs.js';
 import { failuresIn } from '../tools/databases/runs.js';
 import { withTemplate } from '../tools/databases/template.js';

@@ -6,15 +6,11 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, readlinkSync, writeFil
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import {
-  databaseOf,
-  databaseProgram,
-  type Database,
-} from '../../runtime-node/simulator/databases/database.js';
-import { COMPILER_FLAGS, librarySources } from '../../runtime-node/simulator/databases/real/library.js';
-import { MAX_OPEN_SERVERS, Server } from '../../runtime-node/simulator/databases/real/server.js';
+import { databaseOf, databaseProgram, type Database } from '../../runtime-node/tester/databases/database.js';
+import { COMPILER_FLAGS, librarySources } from '../../runtime-node/tester/databases/real/library.js';
+import { MAX_OPEN_SERVERS, Server } from '../../runtime-node/tester/databases/real/server.js';
 import { postgres, valkey } from '../../runtime-node/processes/index.js';
-import { ROOT, runWith, useFolder } from '../runtime-node/simulator/programs/support.js';
+import { ROOT, runWith, useFolder } from '../runtime-node/tester/programs/support.js';
 import { POSTGRES, runBeside, VALKEYS, WITH_PG, WITH_VALKEY } from './databases.js';
 
 const folder = useFolder();

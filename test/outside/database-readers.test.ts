@@ -3,11 +3,11 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { defineProcesses, httpClients, postgres, redis } from '../../runtime-node/processes/index.js';
-import { inOwnTask } from '../../runtime-node/support/own-task.js';
+import { inOwnTask } from '../../runtime-node/adapter/support/own-task.js';
 import { runSystem } from '../../sim/index.js';
 import { reportFailure } from '../../sim/story/report.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
-import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { useFolder } from '../runtime-node/tester/programs/support.js';
 import { POSTGRES } from './databases.js';
 
 const folder = useFolder();

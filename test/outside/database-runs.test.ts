@@ -9,7 +9,7 @@ import {
   valkey,
   type PostgresOptions,
 } from '../../runtime-node/processes/index.js';
-import { inOwnTask } from '../../runtime-node/support/own-task.js';
+import { inOwnTask } from '../../runtime-node/adapter/support/own-task.js';
 import { accountOfRun } from '../../sim/page/story.js';
 import type { Fault, SessionFaultKind } from '../../sim/scenario/fault.js';
 import { reportOf } from '../../sim/story/report.js';
@@ -19,7 +19,7 @@ import { subjectOf } from '../../sim/system/plain-subject.js';
 import { runSystem } from '../../sim/system/run.js';
 import { buildTimeline } from '../../sim/trace/timeline.js';
 import type { Failure } from '../../sim/world/state.js';
-import { runWith, useFolder, valuesOf } from '../runtime-node/simulator/programs/support.js';
+import { runWith, useFolder, valuesOf } from '../runtime-node/tester/programs/support.js';
 import { DB, POSTGRES, runBeside, VALKEYS, WITH_PG, WITH_VALKEY } from './databases.js';
 
 const folder = useFolder();

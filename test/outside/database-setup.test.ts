@@ -9,7 +9,7 @@ import {
   valkey,
   type PostgresOptions,
 } from '../../runtime-node/processes/index.js';
-import { inOwnTask } from '../../runtime-node/support/own-task.js';
+import { inOwnTask } from '../../runtime-node/adapter/support/own-task.js';
 import { accountOfRun } from '../../sim/page/story.js';
 import { reportOf } from '../../sim/story/report.js';
 import { watchRun } from '../../sim/story/watch.js';
@@ -18,7 +18,7 @@ import { subjectOf } from '../../sim/system/plain-subject.js';
 import { runSystem } from '../../sim/system/run.js';
 import { buildTimeline } from '../../sim/trace/timeline.js';
 import type { Failure } from '../../sim/world/state.js';
-import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { useFolder } from '../runtime-node/tester/programs/support.js';
 import { DB, POSTGRES, runBeside, VALKEYS, WITH_PG, WITH_VALKEY } from './databases.js';
 
 const folder = useFolder();

@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest';
 import { defineProcesses, httpClients, postgres, valkey } from '../../runtime-node/processes/index.js';
 import type { Fault } from '../../sim/index.js';
-import { reportOfCalmRun, rowsIn } from '../runtime-node/simulator/programs/story-rows.js';
-import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { reportOfCalmRun, rowsIn } from '../runtime-node/tester/programs/story-rows.js';
+import { useFolder } from '../runtime-node/tester/programs/support.js';
 import { POSTGRES, VALKEYS } from './databases.js';
 
 const folder = useFolder();

@@ -2,7 +2,7 @@
 
 import type { Program } from '../../runtime-node/processes/index.js';
 import type { Fault } from '../../sim/scenario/fault.js';
-import { runWith, type Folder } from '../runtime-node/simulator/programs/support.js';
+import { runWith, type Folder } from '../runtime-node/tester/programs/support.js';
 import { needPostgres, needProgram } from './programs.js';
 
 /** The host `db` comes first in every system here. */

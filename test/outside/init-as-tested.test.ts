@@ -7,8 +7,8 @@ import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { writeProject, type Files } from '../runtime-node/simulator/programs/projects.js';
-import { ROOT } from '../runtime-node/simulator/programs/support.js';
+import { writeProject, type Files } from '../runtime-node/tester/programs/projects.js';
+import { ROOT } from '../runtime-node/tester/programs/support.js';
 import { freePort, OrdinaryServer } from '../tools/packages/databases/ordinary-server.js';
 import { needPostgres, needPrisma } from './programs.js';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { guessProject } from '../../runtime-node/cli/sim/init/guess.js';
-import { readProject } from '../../runtime-node/cli/sim/init/project.js';
-import { runCalm } from '../../runtime-node/cli/sim/init/trial/calm-run.js';
-import { writeProject, type Files } from '../runtime-node/simulator/programs/projects.js';
+import { guessProject } from '../../runtime-node/tester/init/guess.js';
+import { readProject } from '../../runtime-node/tester/init/project.js';
+import { runCalm } from '../../runtime-node/tester/init/trial/calm-run.js';
+import { writeProject, type Files } from '../runtime-node/tester/programs/projects.js';
 
 function evidenceOf(files: Files) {
   const folder = writeProject({

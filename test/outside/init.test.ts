@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { writeProject } from '../runtime-node/simulator/programs/projects.js';
-import { ROOT } from '../runtime-node/simulator/programs/support.js';
+import { writeProject } from '../runtime-node/tester/programs/projects.js';
+import { ROOT } from '../runtime-node/tester/programs/support.js';
 
 const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');
 const CALM_SWEEP = ['sim', '--system', 'wavetank.system.mjs', '--seeds', '1', '--profile', 'calm'];

@@ -3,8 +3,8 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { POOL, SERVE } from '../runtime-node/simulator/comparison/support.js';
-import { ROOT, type Folder } from '../runtime-node/simulator/programs/support.js';
+import { POOL, SERVE } from '../runtime-node/tester/comparison/support.js';
+import { ROOT, type Folder } from '../runtime-node/tester/programs/support.js';
 import { POSTGRES } from './databases.js';
 
 export const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');

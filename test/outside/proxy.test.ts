@@ -17,8 +17,8 @@ import {
   startSecureNode,
   tokenOf,
   type SecureNode,
-} from '../runtime-node/security/secure-node.js';
-import { until } from '../runtime-node/support/lone-server.js';
+} from '../runtime-node/service/security/secure-node.js';
+import { until } from '../runtime-node/adapter/support/lone-server.js';
 import { needProgram } from './programs.js';
 
 const MAIN = join(import.meta.dirname, '../../dist/runtime-node/cli/main.js');

@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { expect, it, vi } from 'vitest';
-import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { useFolder } from '../runtime-node/tester/programs/support.js';
 import { MAIN, projectIn } from './project.js';
 
 vi.setConfig({ testTimeout: 900_000 });

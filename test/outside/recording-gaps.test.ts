@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { useFolder } from '../runtime-node/tester/programs/support.js';
 import { MAIN, projectIn } from './project.js';
 
 vi.setConfig({ testTimeout: 900_000 });

@@ -3,12 +3,12 @@
 import { readFileSync } from 'node:fs';
 import { dirname, delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { assemble } from '../../runtime-node/simulator/requests/recording/assemble.js';
-import { runTests } from '../../runtime-node/simulator/requests/recording/run-tests.js';
-import { textOfLines } from '../../runtime-node/simulator/requests/format.js';
-import { parseRequestFile } from '../../runtime-node/simulator/requests/read.js';
-import { writeProject } from '../runtime-node/simulator/programs/projects.js';
-import { ROOT } from '../runtime-node/simulator/programs/support.js';
+import { assemble } from '../../runtime-node/tester/requests/recording/assemble.js';
+import { runTests } from '../../runtime-node/tester/requests/recording/run-tests.js';
+import { textOfLines } from '../../runtime-node/tester/requests/format.js';
+import { parseRequestFile } from '../../runtime-node/tester/requests/read.js';
+import { writeProject } from '../runtime-node/tester/programs/projects.js';
+import { ROOT } from '../runtime-node/tester/programs/support.js';
 import { freePort, OrdinaryServer } from '../tools/packages/databases/ordinary-server.js';
 import { needPostgres } from './programs.js';
 

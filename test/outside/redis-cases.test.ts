@@ -2,7 +2,7 @@
 
 import { delimiter, dirname } from 'node:path';
 import { beforeAll, vi } from 'vitest';
-import { compareWithNode } from '../runtime-node/simulator/programs/comparisons/compare.js';
+import { compareWithNode } from '../runtime-node/tester/programs/comparisons/compare.js';
 import { needProgram } from './programs.js';
 
 beforeAll(() => {

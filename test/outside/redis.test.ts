@@ -7,10 +7,10 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { check, defineProcesses, redis } from '../../runtime-node/processes/index.js';
-import { DATA_COMMANDS } from '../../runtime-node/simulator/redis-model/data-commands.js';
+import { DATA_COMMANDS } from '../../runtime-node/tester/redis-model/data-commands.js';
 import { freePorts } from '../support/free-ports.js';
-import { REDIS_CLIENT } from '../runtime-node/simulator/redis-model/redis-client.js';
-import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { REDIS_CLIENT } from '../runtime-node/tester/redis-model/redis-client.js';
+import { useFolder } from '../runtime-node/tester/programs/support.js';
 import { needProgram } from './programs.js';
 
 const COMMANDS = 12_000;

@@ -4,8 +4,8 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { writeProject } from '../runtime-node/simulator/programs/projects.js';
-import { ROOT } from '../runtime-node/simulator/programs/support.js';
+import { writeProject } from '../runtime-node/tester/programs/projects.js';
+import { ROOT } from '../runtime-node/tester/programs/support.js';
 
 const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');
 const SWEEP = 'sim --seeds 1 --jobs 1 --shrink-seconds 0'.split(' ');

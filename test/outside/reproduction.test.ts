@@ -8,7 +8,7 @@ import { delimiter, dirname, join, parse } from 'node:path';
 import pg from 'pg';
 import { afterEach, beforeAll, expect, it, vi } from 'vitest';
 import type * as Temporary from '../../runtime-node/examples/tickets/temporary-postgres.js';
-import { ROOT, useFolder } from '../runtime-node/simulator/programs/support.js';
+import { ROOT, useFolder } from '../runtime-node/tester/programs/support.js';
 import { POSTGRES } from './databases.js';
 import { MAIN, projectIn } from './project.js';
 

@@ -10,7 +10,7 @@ import { openStore } from '../../runtime-node/store/backups/store.js';
 import { freePorts } from '../support/free-ports.js';
 import { until } from '../runtime-node/store/api/services/start.js';
 import { backedUp, restored } from '../runtime-node/store/backups/backed-up.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { needProgram } from './programs.js';
 
 const credentials = { accessKeyId: 'wavetank', secretAccessKey: 'a secret of this test' };

@@ -3,7 +3,7 @@ import { chmodSync, cpSync, readdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import pg from 'pg';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { writeProject } from '../runtime-node/simulator/programs/projects.js';
+import { writeProject } from '../runtime-node/tester/programs/projects.js';
 import { freePort, OrdinaryServer } from '../tools/packages/databases/ordinary-server.js';
 import { needPostgres } from './programs.js';
 

@@ -15,6 +15,6 @@ it('the bundles of clients and nodes do not import fast-check', () => {
 });
 
 it('the messages of Postgres and Redis load without the core and the simulator', () => {
-  for (const name of ['protocols/postgres-wire', 'protocols/resp', 'tester-wire.bundle'])
+  for (const name of ['tester/protocols/postgres-wire', 'tester/protocols/resp', 'tester-wire.bundle'])
     expect(readFileSync(`dist/sim/${name}.js`, 'utf8')).not.toMatch(/(client|node|simulator)\.bundle/);
 });

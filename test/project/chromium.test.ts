@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { needChromium } from '../browser/chromium.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 
 it('the browser is the first program of its name on the PATH', async () => {
   const folders = [await temporaryFolder(), await temporaryFolder(), await temporaryFolder()];

@@ -14,7 +14,7 @@ const { packages } = JSON.parse(read('package-lock.json')) as {
 const IMPORT =
   /^(?:import|(?:import|export|\}) (?:[^'"\n]* )?from) ['"]([@a-z][^'":]*)['"];$|(?:\bimport|[ (](?:__)?require|meta\.url\))\(['"]([@a-z][^'":]*)['"]\)/gm;
 /** These have the texts of a user's files, or are bundled into the page. */
-const NOT_LOADED = /cli\/sim\/.*files\.js|page\/browser\//;
+const NOT_LOADED = /(cli\/sim|tester\/init)\/.*files\.js|page\/browser\//;
 
 const BUILT = ['core', 'sim', 'runtime-node', 'commonjs'].flatMap((part) =>
   readdirSync(join('dist', part), { recursive: true, encoding: 'utf8' }).map((name) =>
@@ -62,7 +62,7 @@ it('an install has at most 110 packages', () => {
 });
 
 it('each bundled library has its licence in the package, and runs on Node 20', () => {
-  const licenses = read('dist/runtime-node/libraries/LICENSES.txt');
+  const licenses = read('dist/runtime-node/adapter/libraries/LICENSES.txt');
   const bundles = BUILT.filter((file) => /libraries\/[^/]+\.js$/.test(file));
   const named = bundles.flatMap((file) => [...read(file).matchAll(/^\/\/ (.*node_modules\/(.+))/gm)]);
   const bundled = new Map(named.map(([, path = '', name]) => [path, name]));

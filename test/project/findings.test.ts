@@ -126,9 +126,9 @@ const KINDS = {
 
 /** These files print the advice of the rules above. */
 const PRINT_RULES = [
-  'runtime-node/cli/sim/init/trial/advice.ts',
-  'runtime-node/exercises/grader.ts',
-  'sim/processes/words.ts',
+  'runtime-node/tester/init/trial/advice.ts',
+  'runtime-node/tools/exercises/grader.ts',
+  'sim/tester/processes/words.ts',
   'sim/sweep/comparison-findings.ts',
   'sim/sweep/comparison-summary.ts',
   'sim/system/outcome.ts',
@@ -147,9 +147,9 @@ const OTHER_ADVICE = {
   'runtime-node/cli/cluster/status.ts': [1, 'what the nodes say of their health'],
   'runtime-node/cli/cluster/workflow.ts': [1, 'what a real run has noted'],
   'runtime-node/cli/sim/view.ts': [1, 'what an exported page shows or leaves out'],
-  'runtime-node/modules/load-module.ts': [1, 'the named file is older than its source'],
+  'runtime-node/service/modules/load-module.ts': [1, 'the named file is older than its source'],
   // It becomes an error at the end of the process.
-  'runtime-node/simulator/check/awaited.ts': [1, 'nothing awaits a check yet'],
+  'runtime-node/service/check/awaited.ts': [1, 'nothing awaits a check yet'],
 } as const;
 
 const ROOT = join(import.meta.dirname, '../..');

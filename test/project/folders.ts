@@ -13,15 +13,14 @@ const CORE_STORE = `wire/fields.ts keys operations entities workflows script par
 const SIM_FRAMEWORK = `check scenario world workload faults schedule trace story/rows.ts system check/history-files story costs recording sweep shrink why
   explore arbitraries replicated`;
 
-const RUNTIME_FRAMEWORK =
-  'libraries support modules tls host storage transport upgrades recorder http security effects client/common client/machines machines simulator/sweep simulator/check';
-const RUNTIME_TESTER = 'facts simulator simulator/requests/recording';
-const RUNTIME_STORE = `protocol browser client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
-  store/upgrades store/retention store/service store/rest store/grpc/messages store/endpoints store/replicated store/grpc
-  store/threads store/live store store/embedded store/simulated`;
+const ADAPTER = 'libraries support tls host storage transport upgrades recorder';
+const SERVICE = 'modules http security effects client machine-clients machines sweep check';
+const STORE = `protocol browser client node-host.ts observe ranges watches backups recovery
+  upgrades retention service rest grpc/messages endpoints replicated grpc
+  threads live . embedded simulated`;
 
 function under(part: string, names: string): readonly string[] {
-  return names.split(/\s+/).map((name) => `${part}/${name}`);
+  return names.split(/\s+/).map((name) => (name === '.' ? part : `${part}/${name}`));
 }
 
 /**
@@ -34,19 +33,26 @@ const ORDER: readonly (readonly [Product, readonly string[]])[] = [
     [
       ...under('core', CORE_FRAMEWORK),
       ...under('sim', SIM_FRAMEWORK),
-      ...under('runtime-node', RUNTIME_FRAMEWORK),
+      ...under('runtime-node/adapter', ADAPTER),
+      ...under('runtime-node/service', SERVICE),
     ],
   ],
-  ['tester', [...under('sim', 'protocols processes comparison'), ...under('runtime-node', RUNTIME_TESTER)]],
+  [
+    'tester',
+    [
+      ...under('sim/tester', 'protocols processes comparison'),
+      ...under('runtime-node/tester', '. requests/recording init'),
+    ],
+  ],
   ['store', [...under('core', CORE_STORE), 'sim/store']],
   ['tools', ['sim/page']],
-  ['store', under('runtime-node', RUNTIME_STORE)],
+  ['store', under('runtime-node/store', STORE)],
   [
     'tools',
-    under(
-      'runtime-node',
-      'systems simulator/gallery exercises page cli/shared cli/data cli/cluster cli/sim cli',
-    ),
+    [
+      ...under('runtime-node/tools', 'systems gallery exercises page'),
+      ...under('runtime-node/cli', 'shared data cluster sim .'),
+    ],
   ],
 ];
 
@@ -84,7 +90,8 @@ export const CLIENT_MAY_LOAD: readonly string[] = [
     `${CORE_FRAMEWORK} keys operations entities workflows script partition placement transactions watches wire`,
   ),
   ...under(
-    'runtime-node',
-    'libraries/blake3.ts libraries/encoding.ts libraries/string-width.ts support tls protocol client',
+    'runtime-node/adapter',
+    'libraries/blake3.ts libraries/encoding.ts libraries/string-width.ts support tls',
   ),
+  ...under('runtime-node', 'service/client service/machine-clients store/protocol store/client client'),
 ];

@@ -133,8 +133,8 @@ it('lets the framework import only itself, and the tester only the framework and
 
 it.each([
   ['core/replicated/lead.ts', 'framework'],
-  ['dist/runtime-node/simulator/sweep/sweep.js', 'framework'],
-  ['runtime-node/simulator/programs/define.ts', 'tester'],
+  ['dist/runtime-node/service/sweep/sweep.js', 'framework'],
+  ['runtime-node/tester/programs/define.ts', 'tester'],
   ['sim/store/system.ts', 'store'],
   ['sim/arbitraries/index.ts', 'tools'],
   ['runtime-node/wavetank.ts', 'tools'],
@@ -146,7 +146,7 @@ it('keeps the page out of the store', () => {
   const between = (from: string, to: string): readonly string[] =>
     importsWhere((importer, imported) => isIn(from, importer) && isIn(to, imported));
 
-  expect(between('runtime-node/store', 'runtime-node/page')).toEqual([]);
+  expect(between('runtime-node/store', 'runtime-node/tools/page')).toEqual([]);
 });
 
 it('finds no cycle of imports', () => {

@@ -120,7 +120,7 @@ describe.each([
     'switch-exhaustiveness-check',
   ],
 ])('everywhere the linter refuses', (name, snippet, rule) => {
-  const rules = linted('runtime-node/support', snippet);
+  const rules = linted('runtime-node/adapter/support', snippet);
 
   it(name, () => expect(rules()).toContain(rule));
 });
@@ -137,7 +137,7 @@ describe.each([
   ['an import of Raft', 'core/actors/locks', importOf('../../raft/state.js')],
   [
     'clocks and promises',
-    'runtime-node/support',
+    'runtime-node/adapter/support',
     'export async function now(): Promise<number> { return Promise.resolve(Date.now()); }',
   ],
 ])('the linter leaves alone', (name, folder, snippet) => {

@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../support/free-ports.js';
 import { productOf, type Product } from './folders.js';
 import { ROOT, smallProject } from './small-project.js';
-import { FAILURE_FOLDER } from '../../runtime-node/support/ignored-folder.js';
+import { FAILURE_FOLDER } from '../../runtime-node/adapter/support/ignored-folder.js';
 
 const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');
 const example = (name: string): string => readFileSync(join(ROOT, 'runtime-node/examples', name), 'utf8');
@@ -134,7 +134,7 @@ it('a run of programs loads the tester, and not the store', async () => {
 
   await run('sim', '--system', 'programs.js', '--seed', '1');
 
-  expect(loaded('tester')).toContain('runtime-node/simulator/programs/define.ts');
+  expect(loaded('tester')).toContain('runtime-node/tester/programs/define.ts');
   expect(loaded('store')).toEqual([]);
 });
 

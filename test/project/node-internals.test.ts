@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 const ROOT = join(import.meta.dirname, '../..');
-const FOLDER = 'runtime-node/simulator/programs/node-internals/';
+const FOLDER = 'runtime-node/tester/programs/node-internals/';
 /** The framework needs this one too, and may not import the simulator of programs. */
-const SCOPES = 'runtime-node/support/closure-scopes.ts';
+const SCOPES = 'runtime-node/adapter/support/closure-scopes.ts';
 const USE =
   /\b(internalBinding|requireBuiltin|primordials)\b|'_linkedBinding'|[pP]rocess\.binding\((?!'\$)|'(node:)?internal\/|\/internals\.js'|\._handle\b|description === '(?!JEST)/;
 

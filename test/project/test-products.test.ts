@@ -35,8 +35,8 @@ describe('the commands of the products', () => {
 describe('a test file', () => {
   it.each([
     ['test/core/raft/election.test.ts', 'framework'],
-    ['test/runtime-node/simulator/sweep/progress.test.ts', 'framework'],
-    ['test/runtime-node/simulator/programs/loop.test.ts', 'tester'],
+    ['test/runtime-node/service/sweep/progress.test.ts', 'framework'],
+    ['test/runtime-node/tester/programs/loop.test.ts', 'tester'],
     ['test/sim/store/check/raft/sleep.test.ts', 'store'],
     ['test/runtime-node/deploy/compose.test.ts', 'store'],
     ['test/upgrades/machines.long.test.ts', 'framework'],

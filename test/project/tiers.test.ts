@@ -66,7 +66,7 @@ describe('the order of files', () => {
   it('has the tests of real time first, and the longest first among their kind', () => {
     const files = [
       'test/guides/guides.test.ts',
-      'test/runtime-node/client/locks.test.ts',
+      'test/runtime-node/store/client/locks.test.ts',
       'test/sim/store/sweep.long.test.ts',
       'test/sim/store/run.test.ts',
       'test/core/data/codec.test.ts',

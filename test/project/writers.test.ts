@@ -8,39 +8,39 @@ const RUNTIME = join(import.meta.dirname, '../../runtime-node');
 
 /** Files, and folders with a final slash. */
 const MAY_WRITE: Readonly<Record<string, readonly string[]>> = {
-  'the writer itself': ['support/output-file.ts', 'support/ignored-folder.ts'],
+  'the writer itself': ['adapter/support/output-file.ts', 'adapter/support/ignored-folder.ts'],
   'the data, backups, keys and logs of a real node, which must be exact': [
-    'storage/',
+    'adapter/storage/',
     'store/',
-    'recorder/',
-    'effects/',
-    'security/audit.ts',
+    'adapter/recorder/',
+    'service/effects/',
+    'service/security/audit.ts',
     'cli/shared/replace-file.ts',
   ],
   "the shell's history, in the user's home": ['cli/data/shell.ts'],
   'templates and copies, which have nothing of a run': [
     'cli/sim/new.ts',
-    'cli/sim/init/own-entry.ts',
-    'exercises/submissions.ts',
+    'tester/init/own-entry.ts',
+    'tools/exercises/submissions.ts',
   ],
   'the files of init, whose texts have passed `settle` and `withoutUnusedSecrets`': [
-    'cli/sim/init/old-files.ts',
-    'cli/sim/init/start-rows.ts',
+    'tester/init/old-files.ts',
+    'tester/init/start-rows.ts',
   ],
   'caches, pipes and temporary files': [
-    'simulator/databases/real/',
-    'simulator/databases/template.ts',
-    'simulator/programs/loader/translation-cache.ts',
-    'simulator/programs/self-test/passes.ts',
-    'simulator/requests/recording/preload/',
-    'simulator/requests/recording/run-tests.ts',
-    'simulator/reproduction/script/inside.ts',
+    'tester/databases/real/',
+    'tester/databases/template.ts',
+    'tester/programs/loader/translation-cache.ts',
+    'tester/programs/self-test/passes.ts',
+    'tester/requests/recording/preload/',
+    'tester/requests/recording/run-tests.ts',
+    'tester/reproduction/script/inside.ts',
   ],
   'text that has passed `hidden`, when the event loop cannot run': [
     'cli/sim/interrupt.ts',
-    'simulator/programs/run/watchdog.ts',
+    'tester/programs/run/watchdog.ts',
   ],
-  'programs, which write to a simulated disk': ['examples/', 'simulator/programs/self-test/checks.ts'],
+  'programs, which write to a simulated disk': ['examples/', 'tester/programs/self-test/checks.ts'],
 };
 
 const WRITING = String.raw`(?:(?:write|writev|writeFile|appendFile|copyFile|cp)(?:Sync)?|createWriteStream)`;

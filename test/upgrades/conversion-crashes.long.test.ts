@@ -7,12 +7,12 @@ import { expect, test, vi } from 'vitest';
 
 import { CLUSTER_VERSION_RECORD } from '../../core/versions/cluster-version.js';
 import { startEmbedded } from '../../runtime-node/embedded/index.js';
-import type { DatabaseEngine } from '../../runtime-node/storage/database.js';
-import { LEVELDB } from '../../runtime-node/storage/leveldb.js';
+import type { DatabaseEngine } from '../../runtime-node/adapter/storage/database.js';
+import { LEVELDB } from '../../runtime-node/adapter/storage/leveldb.js';
 import { openNodeData } from '../../runtime-node/store/assembly.js';
-import { SILENT_LOG } from '../../runtime-node/support/log.js';
-import { startParts } from '../../runtime-node/support/open-parts.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { SILENT_LOG } from '../../runtime-node/adapter/support/log.js';
+import { startParts } from '../../runtime-node/adapter/support/open-parts.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { IS_FULL } from '../support/tiers.js';
 import { expectAll, fill, oneNode, post, restart } from './one-node.js';
 import { importRelease, NEWEST_RELEASE, releaseProgram, type ReleaseNumber } from './release.js';

@@ -6,7 +6,7 @@ import { expect } from 'vitest';
 
 import { defineEntity } from '../../core/index.js';
 import { createClient } from '../../runtime-node/client/index.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 
 /** Each node takes `defineEntity` from its own version. */
 const SOURCE = `

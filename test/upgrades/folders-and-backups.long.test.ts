@@ -8,7 +8,7 @@ import { extname, join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { startEmbedded } from '../../runtime-node/embedded/index.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { expectAll, fill, oneNode, post, restart } from './one-node.js';
 import { CURRENT, run } from './program.js';
 import { ALL_RELEASES, NEWEST_RELEASE, releaseProgram } from './release.js';

@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest';
 
-import type { MembersAnswer } from '../../runtime-node/support/member-answers.js';
+import type { MembersAnswer } from '../../runtime-node/adapter/support/member-answers.js';
 import type { RealCluster } from '../integration/real-cluster.js';
 import { pause } from './load.js';
 

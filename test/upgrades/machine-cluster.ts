@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
 
 import { createRealCluster, type RealCluster, type RealClusterOptions } from '../integration/real-cluster.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { ROOT } from '../tools/bug-bank/mutant.js';
 import { CURRENT, run } from './program.js';
 import { releaseFolder, releaseProgram, type ReleaseNumber } from './release.js';

@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { long } from '../support/tiers.js';
 import { bookingsCluster, type Bookings, type Order } from './machine-bookings.js';
 import { machineCluster, type MachineCluster } from './machine-cluster.js';

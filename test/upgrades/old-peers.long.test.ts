@@ -7,7 +7,7 @@ import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { releaseOf } from '../../core/versions/cluster-version.js';
 import { createClient } from '../../runtime-node/client/index.js';
 import { createRealCluster, UNHURRIED_FLAGS, type RealCluster } from '../integration/real-cluster.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { IS_FULL, long } from '../support/tiers.js';
 import { untilLevel, untilReplaced } from './level.js';
 import { CURRENT, run } from './program.js';

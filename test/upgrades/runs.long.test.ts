@@ -7,7 +7,7 @@ import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { defineWorkflow } from '../../core/index.js';
 import { createClient } from '../../runtime-node/client/index.js';
 import { createRealCluster } from '../integration/real-cluster.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { untilLevel } from './level.js';
 import { CURRENT, run } from './program.js';
 import { NEWEST_RELEASE, releaseProgram } from './release.js';

@@ -9,8 +9,8 @@ import { createClient } from '../../runtime-node/client/index.js';
 import { startServer } from '../../runtime-node/index.js';
 import { createNodeService } from '../../runtime-node/store/node-service.js';
 import { STOPPING } from '../../runtime-node/store/session-drain.js';
-import { loneOptions } from '../runtime-node/support/lone-server.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { loneOptions } from '../runtime-node/adapter/support/lone-server.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 
 test('a node that is about to stop begins no session, and commits those that it has', async () => {
   const server = await startServer({ ...loneOptions(await temporaryFolder()), partitions: 1, tuning: {} });

@@ -6,9 +6,9 @@ import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 
 import { defineEntity } from '../../core/index.js';
 import { createClient } from '../../runtime-node/client/index.js';
-import type { ShownRevision } from '../../runtime-node/protocol/entity-views.js';
+import type { ShownRevision } from '../../runtime-node/store/protocol/entity-views.js';
 import { createRealCluster } from '../integration/real-cluster.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { untilLevel } from './level.js';
 import { CURRENT, run } from './program.js';
 import { releaseProgram } from './release.js';

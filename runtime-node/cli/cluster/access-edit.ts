@@ -5,11 +5,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Command } from 'commander';
 
-import { formatAccessFile, parseAccessFile, type AccessFile } from '../../security/access-file.js';
-import { BadAccessFile } from '../../security/access-json.js';
-import { systemUser } from '../../security/system-user.js';
-import { reasonOf } from '../../support/reason.js';
-import { readTextFile } from '../../support/text-file.js';
+import { formatAccessFile, parseAccessFile, type AccessFile } from '../../service/security/access-file.js';
+import { BadAccessFile } from '../../service/security/access-json.js';
+import { systemUser } from '../../service/security/system-user.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
 import { replaceFile } from '../shared/replace-file.js';
 

@@ -2,8 +2,8 @@
 
 import { Command } from 'commander';
 
-import { messageIn } from '../../client/common/json-body.js';
-import type { ReloadAnswer, SelfAnswer } from '../../security/access-routes.js';
+import { messageIn } from '../../service/client/json-body.js';
+import type { ReloadAnswer, SelfAnswer } from '../../service/security/access-routes.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { withServiceOptions, type ServiceFlags } from '../shared/service.js';
 import { connectionsOf } from '../shared/tls-options.js';
@@ -12,7 +12,7 @@ import {
   type AdminRefusal,
   type AdminResponse,
   type Judgement,
-} from '../../client/admin-request.js';
+} from '../../store/client/admin-request.js';
 
 export function whoamiCommand(): Command {
   return withServiceOptions(

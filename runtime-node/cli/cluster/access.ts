@@ -11,17 +11,17 @@ import {
   type AccessFile,
   type TokenEntry,
   type UserEntry,
-} from '../../security/access-file.js';
-import { rulesOf, describeRules } from '../../security/access-rules.js';
-import { nodesNamedBy } from '../../tls/certificates.js';
-import { SERVICES } from '../../security/permissions.js';
-import { hashOfToken, newToken } from '../../security/tokens.js';
+} from '../../service/security/access-file.js';
+import { rulesOf, describeRules } from '../../service/security/access-rules.js';
+import { nodesNamedBy } from '../../adapter/tls/certificates.js';
+import { SERVICES } from '../../service/security/permissions.js';
+import { hashOfToken, newToken } from '../../service/security/tokens.js';
 import { readAccess, writeAccess } from './access-edit.js';
 import { reloadCommand, whoamiCommand } from './access-nodes.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuse } from '../shared/refuse.js';
-import { table } from '../../support/table.js';
-import { readTextFile } from '../../support/text-file.js';
+import { table } from '../../adapter/support/table.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 
 interface AccessFlags extends JsonFlag {

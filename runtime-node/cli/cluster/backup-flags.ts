@@ -8,7 +8,7 @@ import {
   type S3Settings,
   type StoreOptions,
 } from '../../store/backups/options.js';
-import { reasonOf } from '../../support/reason.js';
+import { reasonOf } from '../../adapter/support/reason.js';
 import { argumentsOf, type FlagValues } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { backupKeysOf } from './backup-keys.js';

@@ -2,9 +2,9 @@
 
 import { randomBytes } from 'node:crypto';
 import type { StoreOptions } from '../../store/backups/options.js';
-import { reasonOf } from '../../support/reason.js';
-import { secretsIn, warningOfSkipped, wholeSecret, whyAmbiguous } from '../../support/secret-file.js';
-import { readTextFile } from '../../support/text-file.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { secretsIn, warningOfSkipped, wholeSecret, whyAmbiguous } from '../../adapter/support/secret-file.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
 import type { StoreFlags } from './node-flags.js';
 
 const MIN_KEY_LENGTH = 32;

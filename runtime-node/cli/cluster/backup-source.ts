@@ -7,7 +7,7 @@ import { InvalidArgumentError } from 'commander';
 import { chainOf, verifyChain, type Catalog } from '../../../core/backup/catalog.js';
 import { backupIdOf } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
-import { messageIn, parseObject } from '../../client/common/json-body.js';
+import { messageIn, parseObject } from '../../service/client/json-body.js';
 import { infosOfCatalog, type BackupInfo } from '../../store/backups/info.js';
 import type { StoreOptions } from '../../store/backups/options.js';
 import { runTask } from '../../store/backups/run-task.js';
@@ -15,7 +15,7 @@ import { openStore, type BackupStore } from '../../store/backups/store.js';
 import type { AdminKeyFlags } from '../shared/admin-key-flag.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { connectionsOf, type TlsFlags } from '../shared/tls-options.js';
-import { requestAdmin, type Judgement } from '../../client/admin-request.js';
+import { requestAdmin, type Judgement } from '../../store/client/admin-request.js';
 
 export interface NodeFlags extends AdminKeyFlags, TlsFlags {
   readonly endpoints: readonly string[];

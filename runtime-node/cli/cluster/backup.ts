@@ -5,7 +5,7 @@ import { Command } from 'commander';
 import { BackupError } from '../../../core/backup/outcome.js';
 import type { GarbageReport } from '../../store/backups/garbage.js';
 import type { BackupInfo } from '../../store/backups/info.js';
-import { table } from '../../support/table.js';
+import { table } from '../../adapter/support/table.js';
 import { endpointsOption } from '../shared/addresses.js';
 import { adminKeyOption } from '../shared/admin-key-flag.js';
 import { wholeNumber } from '../shared/arguments.js';
@@ -24,7 +24,7 @@ import {
   type NodeFlags,
 } from './backup-source.js';
 import { STORE_FLAGS, type StoreFlags } from './node-flags.js';
-import '../../host/digests.js';
+import '../../adapter/host/digests.js';
 
 interface Flags extends NodeFlags, StoreFlags {
   readonly json?: boolean;

@@ -7,17 +7,17 @@ import { join } from 'node:path';
 
 import { Command, InvalidArgumentError } from 'commander';
 
-import { problemWithAccessName } from '../../security/access-file.js';
-import { reasonOf } from '../../support/reason.js';
-import { readTextFile } from '../../support/text-file.js';
-import { isSignedBy } from '../../tls/certificates.js';
-import type { Issued } from '../../tls/issue.js';
+import { problemWithAccessName } from '../../service/security/access-file.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
+import { isSignedBy } from '../../adapter/tls/certificates.js';
+import type { Issued } from '../../adapter/tls/issue.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { quoted } from '../../support/quoted.js';
+import { quoted } from '../../adapter/support/quoted.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
 import { replaceFile } from '../shared/replace-file.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
-import { makeIgnoredFolder } from '../../support/ignored-folder.js';
+import { makeIgnoredFolder } from '../../adapter/support/ignored-folder.js';
 
 interface CertsFlags extends JsonFlag {
   readonly dir: string;
@@ -72,7 +72,8 @@ async function certs(flags: CertsFlags, command: Command): Promise<void> {
   if (flags.nodes > MAX_NODES) refuseArguments(command, `--nodes is at most ${MAX_NODES}.`);
   if (days > AUTHORITY_DAYS)
     refuseArguments(command, `--days is at most ${AUTHORITY_DAYS}: the authority lasts no longer.`);
-  const { issueAuthority, issueForClient, issueForNode, validFor } = await import('../../tls/issue.js');
+  const { issueAuthority, issueForClient, issueForNode, validFor } =
+    await import('../../adapter/tls/issue.js');
   const { nodes, clients } = wantedBy(flags, command);
   const files = { created: [] as string[], kept: [] as string[], warnings: [] as string[] };
   const say = (line: string): void => void (flags.json === true || process.stdout.write(`${line}\n`));

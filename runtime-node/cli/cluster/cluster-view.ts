@@ -1,6 +1,6 @@
 /** One view of a cluster, assembled from the status reports of its nodes. */
 
-import type { NodeReport } from '../../client/status-client.js';
+import type { NodeReport } from '../../store/client/status-client.js';
 
 export interface ReplicaView {
   readonly node: number;

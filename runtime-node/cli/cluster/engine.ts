@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { isMainThread } from 'node:worker_threads';
 
-import { isLittleMemory, memoryLimit } from '../../support/memory-limit.js';
+import { isLittleMemory, memoryLimit } from '../../adapter/support/memory-limit.js';
 import { continueInThread } from '../shared/command-thread.js';
 import { lowerHelperThreads } from './helper-threads.js';
 

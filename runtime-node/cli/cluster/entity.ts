@@ -3,9 +3,9 @@
 import { Command, InvalidArgumentError } from 'commander';
 
 import { entityKey } from '../../../core/operations/entity-command.js';
-import { requestAdmin } from '../../client/admin-request.js';
-import { askCluster } from '../../client/cluster-client.js';
-import { followIds, type IdPage } from '../../protocol/entity-pages.js';
+import { requestAdmin } from '../../store/client/admin-request.js';
+import { askCluster } from '../../store/client/cluster-client.js';
+import { followIds, type IdPage } from '../../store/protocol/entity-pages.js';
 import {
   addressIn,
   hiddenOutboxText,
@@ -22,9 +22,9 @@ import {
   type Cells,
   type EntityAddress as Address,
   type ShownRevision as Revision,
-} from '../../protocol/entity-views.js';
-import type { StuckAnswer } from '../../protocol/outbox-answers.js';
-import { table } from '../../support/table.js';
+} from '../../store/protocol/entity-views.js';
+import type { StuckAnswer } from '../../store/protocol/outbox-answers.js';
+import { table } from '../../adapter/support/table.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';

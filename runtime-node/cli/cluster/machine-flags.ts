@@ -3,8 +3,8 @@
 import type { Command } from 'commander';
 
 import { codeIn } from '../../../core/replicated/carried.js';
-import { noEffectOf, problemWithHostSettings } from '../../machines/settings.js';
-import { machineIn, type Service } from '../../modules/service-file.js';
+import { noEffectOf, problemWithHostSettings } from '../../service/machines/settings.js';
+import { machineIn, type Service } from '../../service/modules/service-file.js';
 import { refuseArguments } from '../shared/refuse.js';
 import type { ForwardedFlags } from './node-flags.js';
 import { settingsOf } from './settings.js';

@@ -4,9 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Command } from 'commander';
 
-import { requestNode, type AdminResponse, type Judgement } from '../../client/admin-request.js';
-import { textIn } from '../../client/rest-fields.js';
-import type { MayStopAnswer } from '../../support/member-answers.js';
+import { requestNode, type AdminResponse, type Judgement } from '../../store/client/admin-request.js';
+import { textIn } from '../../store/client/rest-fields.js';
+import type { MayStopAnswer } from '../../adapter/support/member-answers.js';
 import { endpointList } from '../shared/addresses.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';

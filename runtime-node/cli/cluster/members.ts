@@ -9,17 +9,17 @@ import {
   type ClusterRequest,
   type ClusterResult,
   type MembersChange,
-} from '../../client/cluster-client.js';
-import type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../../support/member-answers.js';
-import { formatAddress, type Address } from '../../support/address.js';
-import { table } from '../../support/table.js';
+} from '../../store/client/cluster-client.js';
+import type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../../adapter/support/member-answers.js';
+import { formatAddress, type Address } from '../../adapter/support/address.js';
+import { table } from '../../adapter/support/table.js';
 import { endpointsOption, hostAndPort } from '../shared/addresses.js';
 import { adminKeyOption, type AdminKeyFlags } from '../shared/admin-key-flag.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { pc } from '../../support/colours.js';
+import { pc } from '../../adapter/support/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { rewriteLine } from '../../support/terminal.js';
+import { rewriteLine } from '../../adapter/support/terminal.js';
 import { credentialsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
 
 export interface AskFlags extends AdminKeyFlags, TlsFlags {

@@ -2,17 +2,17 @@
 
 import { InvalidArgumentError } from 'commander';
 
-import { baseOf } from '../../client/common/base-url.js';
-import { DEFAULT_RECORD_MEGABYTES, DEFAULT_RECORD_SECONDS } from '../../recorder/options.js';
+import { baseOf } from '../../service/client/base-url.js';
+import { DEFAULT_RECORD_MEGABYTES, DEFAULT_RECORD_SECONDS } from '../../adapter/recorder/options.js';
 import { BALANCINGS } from '../../store/threads/options.js';
-import { LOG_LEVELS } from '../../support/log-level.js';
+import { LOG_LEVELS } from '../../adapter/support/log-level.js';
 import { addressList, hostAndPort, peerList } from '../shared/addresses.js';
 import { ADMIN_KEY_FLAG } from '../shared/admin-key-flag.js';
 import { nodeList, wholeNumber } from '../shared/arguments.js';
 import type { Flag, FlagTable, FlagValues } from '../shared/flag-table.js';
 import { parseSettings, settingTexts } from './settings.js';
-import { originOf } from '../../http/allowed-origins.js';
-import { isHostName } from '../../http/foreign-pages.js';
+import { originOf } from '../../service/http/allowed-origins.js';
+import { isHostName } from '../../service/http/foreign-pages.js';
 
 export const DEFAULT_PARTITIONS = 8;
 export const DAY_SECONDS = 86_400;

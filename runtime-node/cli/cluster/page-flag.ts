@@ -2,9 +2,9 @@
 
 import type { Command } from 'commander';
 
-import type { Address } from '../../support/address.js';
+import type { Address } from '../../adapter/support/address.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { machineIn, type Service } from '../../modules/service-file.js';
+import { machineIn, type Service } from '../../service/modules/service-file.js';
 
 /** The page is on loopback, wherever the API listens, and one port above the API. */
 export function defaultPageAddress({ port }: Address): Address {

@@ -4,21 +4,21 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Command } from 'commander';
 
-import type { WavetankClient } from '../../client/client.js';
-import type { ReplicaMove } from '../../client/partitioning.js';
-import type { PlacementReport } from '../../protocol/placement-report.js';
+import type { WavetankClient } from '../../store/client/client.js';
+import type { ReplicaMove } from '../../store/client/partitioning.js';
+import type { PlacementReport } from '../../store/protocol/placement-report.js';
 import {
   moveTable,
   nodeTable,
   partitionTable,
   plannedRangeMoves,
   planTable,
-} from '../../protocol/placement-tables.js';
+} from '../../store/protocol/placement-tables.js';
 import { addSubcommands, EXIT_CODES, runAdmin, resultOf, withAdminOptions } from '../shared/admin-call.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { reportIfAny } from './ranges.js';
 import { done, type CommandResult } from '../shared/service.js';
-import { tables } from '../../support/table.js';
+import { tables } from '../../adapter/support/table.js';
 
 interface MoveFlags {
   readonly from: number;

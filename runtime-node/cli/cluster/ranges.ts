@@ -2,13 +2,18 @@
 
 import { Command } from 'commander';
 
-import type { CallOptions } from '../../client/common/call-options.js';
-import type { WavetankClient } from '../../client/client.js';
-import { isWavetankError } from '../../client/common/error.js';
-import type { PlacementReport } from '../../protocol/placement-report.js';
-import { measuredTable, plannedRangeMoves, planTable, rangeTable } from '../../protocol/placement-tables.js';
-import { keyText } from '../../protocol/range-words.js';
-import { tables } from '../../support/table.js';
+import type { CallOptions } from '../../service/client/call-options.js';
+import type { WavetankClient } from '../../store/client/client.js';
+import { isWavetankError } from '../../service/client/error.js';
+import type { PlacementReport } from '../../store/protocol/placement-report.js';
+import {
+  measuredTable,
+  plannedRangeMoves,
+  planTable,
+  rangeTable,
+} from '../../store/protocol/placement-tables.js';
+import { keyText } from '../../store/protocol/range-words.js';
+import { tables } from '../../adapter/support/table.js';
 import { addSubcommands, EXIT_CODES, resultOf, runAdmin, withAdminOptions } from '../shared/admin-call.js';
 import { done, type CommandResult } from '../shared/service.js';
 

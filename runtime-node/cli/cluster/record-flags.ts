@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 
-import type { RecordOptions } from '../../recorder/options.js';
+import type { RecordOptions } from '../../adapter/recorder/options.js';
 import { argumentsOf } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { RECORD_FLAGS, type ForwardedFlags } from './node-flags.js';

@@ -14,7 +14,7 @@ import { MAX_MEMBERS } from '../../../core/placement/roster.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import type { Code } from '../../../core/replicated/code.js';
 import { MAX_NODE } from '../../../core/replicated/limits.js';
-import { formatAddress, type Address } from '../../support/address.js';
+import { formatAddress, type Address } from '../../adapter/support/address.js';
 import type { Recovery } from '../../store/recovery/recovery.js';
 import { peerList } from '../shared/addresses.js';
 import { ExitCode } from '../shared/exit-codes.js';

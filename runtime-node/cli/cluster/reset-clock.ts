@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import { askCluster } from '../../client/cluster-client.js';
+import { askCluster } from '../../store/client/cluster-client.js';
 import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';
 
 export function resetClockCommand(): Command {

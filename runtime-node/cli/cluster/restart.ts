@@ -8,8 +8,8 @@
  */
 
 import { fork, type ChildProcess, type Serializable } from 'node:child_process';
-import { isNotedCall } from '../../host/noted-calls.js';
-import { PROCESS_TRUST } from '../../host/supervisor.js';
+import { isNotedCall } from '../../adapter/host/noted-calls.js';
+import { PROCESS_TRUST } from '../../adapter/host/supervisor.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { endBy, STOP_SIGNALS } from '../shared/first-process.js';
 import { expectSignalTwice } from '../shared/signals.js';

@@ -1,12 +1,12 @@
 /** The requests of the retention commands. A compaction and an erasure must reach every node. */
 
-import { askCluster, type ClusterRequest, type ClusterResult } from '../../client/cluster-client.js';
+import { askCluster, type ClusterRequest, type ClusterResult } from '../../store/client/cluster-client.js';
 import {
   answerOf,
   type CompactAnswer,
   type EraseAnswer,
   type PoliciesAnswer,
-} from '../../protocol/retention-answers.js';
+} from '../../store/protocol/retention-answers.js';
 
 type Target = PoliciesAnswer['nodes'][number];
 type NodeAnswer = CompactAnswer & { readonly nodeId: number };

@@ -4,12 +4,12 @@ import { Command } from 'commander';
 
 import { entityKey } from '../../../core/operations/entity-command.js';
 import type { RetentionPolicy } from '../../../core/partition/mvcc/policies.js';
-import { describePrefix, type PoliciesAnswer } from '../../protocol/retention-answers.js';
+import { describePrefix, type PoliciesAnswer } from '../../store/protocol/retention-answers.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { duration, durationText } from '../shared/durations.js';
 import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { table } from '../../support/table.js';
+import { table } from '../../adapter/support/table.js';
 import { compactAll, eraseEverywhere, isDone, listPolicies, post } from './retention-requests.js';
 
 interface SetFlags extends AskFlags {

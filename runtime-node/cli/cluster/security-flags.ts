@@ -5,15 +5,15 @@ import { join } from 'node:path';
 
 import type { Command } from 'commander';
 
-import type { SecurityFiles } from '../../security/security.js';
-import { reasonOf } from '../../support/reason.js';
-import { secretsIn, wholeSecret } from '../../support/secret-file.js';
-import { StartRefused } from '../../support/start-refused.js';
-import { readTextFile } from '../../support/text-file.js';
-import type { TlsFiles, TlsIdentity } from '../../tls/server-certificate.js';
-import type { NodeAuth } from '../../transport/node-auth.js';
+import type { SecurityFiles } from '../../service/security/security.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { secretsIn, wholeSecret } from '../../adapter/support/secret-file.js';
+import { StartRefused } from '../../adapter/support/start-refused.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
+import type { TlsFiles, TlsIdentity } from '../../adapter/tls/server-certificate.js';
+import type { NodeAuth } from '../../adapter/transport/node-auth.js';
 import { argumentsOf } from '../shared/flag-table.js';
-import { quoted } from '../../support/quoted.js';
+import { quoted } from '../../adapter/support/quoted.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
 import { SECURITY_FLAGS, type SecurityFlags } from './node-flags.js';
 
@@ -107,8 +107,8 @@ export async function refuseBadSecurity(
   const all = Array.from({ length: nodes }, (_, i) => securityFilesOf(flags, i + 1, command));
   if (argumentsOf(SECURITY_FLAGS, flags).length === 0) return;
   const [{ openSecurity }, { SILENT_LOG }] = await Promise.all([
-    import('../../security/security.js'),
-    import('../../support/log.js'),
+    import('../../service/security/security.js'),
+    import('../../adapter/support/log.js'),
   ]);
   const address = { host: '127.0.0.1', port: 0 };
   try {

@@ -3,14 +3,14 @@
 import { Command } from 'commander';
 
 import { codeIn } from '../../../core/replicated/carried.js';
-import { PROCESS_TRUST } from '../../host/supervisor.js';
+import { PROCESS_TRUST } from '../../adapter/host/supervisor.js';
 import type { ServerOptions } from '../../store/server-options.js';
-import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
-import { StartRefused } from '../../support/start-refused.js';
+import { formatAddress, isEverywhere, type Address } from '../../adapter/support/address.js';
+import { StartRefused } from '../../adapter/support/start-refused.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { addFlags } from '../shared/flag-table.js';
 import { refuse, refuseArguments, refuseCaught } from '../shared/refuse.js';
-import { dataFolderFor, loadService, machineIn, type Service } from '../../modules/service-file.js';
+import { dataFolderFor, loadService, machineIn, type Service } from '../../service/modules/service-file.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { backupOptionsOf } from './backup-flags.js';
 import { limitYoungGeneration, tuneV8ForServer } from './engine.js';
@@ -25,7 +25,7 @@ import { logStrayRejections } from './stray-promises.js';
 import { threadCountOf } from './thread-flags.js';
 import { tracingOf } from './tracing-flags.js';
 import { finishEffectsWhenAsked } from './up-effects.js';
-import { keptOutOfGit } from '../../support/ignored-folder.js';
+import { keptOutOfGit } from '../../adapter/support/ignored-folder.js';
 
 export function serveCommand(): Command {
   const command = new Command('serve')
@@ -83,8 +83,8 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const security = securityFilesOf(flags, flags.id, command);
   // Loaded here, so that the other commands start without them.
   const [{ createLog }, { readTlsIdentity }] = await Promise.all([
-    import('../../support/log.js'),
-    import('../../tls/server-certificate.js'),
+    import('../../adapter/support/log.js'),
+    import('../../adapter/tls/server-certificate.js'),
   ]);
   const log = createLog(flags.logLevel, { node: flags.id });
   if (service !== undefined) logStrayRejections(log);
@@ -136,9 +136,9 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     };
     const machine = machineIn(service);
     if (machine !== undefined) {
-      const { serveMachine } = await import('../../machines/server.js');
+      const { serveMachine } = await import('../../service/machines/server.js');
       const ofBackups = codeIn(machine) && (await import('../../store/replicated/backups.js'));
-      const { childrenOf, startEffectProcesses } = await import('../../effects/processes.js');
+      const { childrenOf, startEffectProcesses } = await import('../../service/effects/processes.js');
       const { effectProcesses } = options;
       const own = await serveMachine(machine, {
         ...options,

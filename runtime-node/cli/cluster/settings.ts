@@ -6,7 +6,7 @@ import type { Tunable } from '../../../core/machine/tunable.js';
 import { problemWithRemoved } from '../../../core/settings/removed.js';
 import { NODE_TUNING, problemWithSetting, type NodeTuning } from '../../../core/settings/tuning.js';
 import { suggest } from '../../../sim/scenario/shape.js';
-import { CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';
+import { CLIENT_LIMITS, type ClientLimits } from '../../service/http/limits.js';
 import { KAHUNA_LIMITS } from '../../store/kahuna-limits.js';
 
 export type Settings = Partial<NodeTuning & ClientLimits>;

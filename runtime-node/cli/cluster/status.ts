@@ -3,19 +3,19 @@
 import { Command } from 'commander';
 
 import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
-import { createClient } from '../../client/client.js';
-import { askStatus, type NodeReport } from '../../client/status-client.js';
+import { createClient } from '../../store/client/client.js';
+import { askStatus, type NodeReport } from '../../store/client/status-client.js';
 import { CLOCK_REMEDY, distanceInWords } from '../../store/observe/clock-words.js';
-import type { PlacementReport } from '../../protocol/placement-report.js';
-import { moveTable, partitionTable, rangeTable } from '../../protocol/placement-tables.js';
-import { codeOfRefusal } from '../../support/refusal.js';
+import type { PlacementReport } from '../../store/protocol/placement-report.js';
+import { moveTable, partitionTable, rangeTable } from '../../store/protocol/placement-tables.js';
+import { codeOfRefusal } from '../../adapter/support/refusal.js';
 import { endpointsOption } from '../shared/addresses.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { viewPartitions, type PartitionView } from './cluster-view.js';
-import { pc } from '../../support/colours.js';
+import { pc } from '../../adapter/support/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { reportIfAny } from './ranges.js';
-import { table, tables } from '../../support/table.js';
+import { table, tables } from '../../adapter/support/table.js';
 import { connectionsOf, credentialsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
 
 interface StatusFlags extends TlsFlags {

@@ -3,7 +3,7 @@
  * a promise, and its rejection must not end the node.
  */
 
-import type { Log } from '../../support/log.js';
+import type { Log } from '../../adapter/support/log.js';
 
 const OURS = new URL('../../../', import.meta.url).href;
 

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 
 import { waitsForFounders, type IdentityStatus } from '../../../core/actors/identity/status.js';
-import { pc } from '../../support/colours.js';
+import { pc } from '../../adapter/support/colours.js';
 import type { PlannedNode } from './up-plan.js';
 import { startFlags } from './engine.js';
 

@@ -4,8 +4,8 @@ import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import { admitMessage } from '../../../core/entities/client-message.js';
 import { NO_ENTITY_RECORD } from '../../../core/entities/record.js';
 import type { Entity } from '../../../core/machine/entity.js';
-import { machineIn, type Service } from '../../modules/service-file.js';
-import { quoted } from '../../support/quoted.js';
+import { machineIn, type Service } from '../../service/modules/service-file.js';
+import { quoted } from '../../adapter/support/quoted.js';
 
 const SAMPLES = 20;
 /** A longer body, or one with control characters, is hard to read and to paste. */

@@ -2,9 +2,9 @@
 
 import { join } from 'node:path';
 
-import { formatAddress, type Address } from '../../support/address.js';
+import { formatAddress, type Address } from '../../adapter/support/address.js';
 import { argumentsOf } from '../shared/flag-table.js';
-import { quoted } from '../../support/quoted.js';
+import { quoted } from '../../adapter/support/quoted.js';
 import { FORWARDED_FLAGS, type ForwardedFlags } from './node-flags.js';
 import { defaultPageAddress } from './page-flag.js';
 import { settingsOf, type Settings } from './settings.js';

@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 
-import { localFilesOf } from '../../modules/local-imports.js';
+import { localFilesOf } from '../../service/modules/local-imports.js';
 
 const LOOK_EVERY_MS = 500;
 const CHECK_TIMEOUT_MS = 60_000;
@@ -56,7 +56,7 @@ export function digestOf(file: string): string | undefined {
 }
 
 function problemWithCode(file: string): Promise<string | undefined> {
-  const loader = new URL('../../modules/service-file.js', import.meta.url).href;
+  const loader = new URL('../../service/modules/service-file.js', import.meta.url).href;
   return new Promise((resolve) =>
     execFile(
       process.execPath,

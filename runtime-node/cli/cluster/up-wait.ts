@@ -1,8 +1,8 @@
 /** Explains why the cluster of `wavetank up` is not ready yet: which nodes are missing, and how to start them. */
 
 import { waitsForFounders } from '../../../core/actors/identity/status.js';
-import type { NodeReport } from '../../client/status-client.js';
-import { formatAddress } from '../../support/address.js';
+import type { NodeReport } from '../../store/client/status-client.js';
+import { formatAddress } from '../../adapter/support/address.js';
 import type { PlannedNode } from './up-plan.js';
 
 /** Describes the nodes for which `up` still waits; empty if all are ready. */

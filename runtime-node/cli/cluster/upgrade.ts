@@ -3,11 +3,11 @@
 import { Command } from 'commander';
 
 import { CLUSTER_VERSION, releaseOf } from '../../../core/versions/cluster-version.js';
-import { finalizeUpgrade, upgradeStatus } from '../../client/upgrade-client.js';
-import type { MemberVersion, UpgradeReport } from '../../support/member-answers.js';
-import { pc } from '../../support/colours.js';
+import { finalizeUpgrade, upgradeStatus } from '../../store/client/upgrade-client.js';
+import type { MemberVersion, UpgradeReport } from '../../adapter/support/member-answers.js';
+import { pc } from '../../adapter/support/colours.js';
 import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';
-import { table } from '../../support/table.js';
+import { table } from '../../adapter/support/table.js';
 
 export function upgradeCommand(): Command {
   const command = new Command('upgrade')

@@ -8,16 +8,16 @@ import { readStoredError } from '../../../core/entities/errors.js';
 import { needsNoAcceptance, type Acceptance } from '../../../core/workflows/control.js';
 import { needsPreviousCode } from '../../../core/workflows/previous-code.js';
 import type { RunStep } from '../../../core/workflows/run-view.js';
-import type { ApplicationClient } from '../../client/client.js';
-import { isWavetankError } from '../../client/common/error.js';
+import type { ApplicationClient } from '../../store/client/client.js';
+import { isWavetankError } from '../../service/client/error.js';
 import {
   addressIn,
   jsonOf,
   outboxTable,
   type Cells,
   type EntityAddress,
-} from '../../protocol/entity-views.js';
-import { NO_SUCH_RUN, type RunHandle, type WorkflowType } from '../../protocol/run-handle.js';
+} from '../../store/protocol/entity-views.js';
+import { NO_SUCH_RUN, type RunHandle, type WorkflowType } from '../../store/protocol/run-handle.js';
 import {
   MAX_STEPS,
   RUN_STATUSES,
@@ -29,9 +29,9 @@ import {
   type ListedRun,
   type RunDescription,
   type RunFilter,
-} from '../../protocol/run-views.js';
-import { table } from '../../support/table.js';
-import { nameText } from '../../support/terminal.js';
+} from '../../store/protocol/run-views.js';
+import { table } from '../../adapter/support/table.js';
+import { nameText } from '../../adapter/support/terminal.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { duration } from '../shared/durations.js';
 import { ExitCode } from '../shared/exit-codes.js';

@@ -2,7 +2,7 @@
 
 import { Option, type Command } from 'commander';
 
-import type { KeyInfo, SetConditions } from '../../client/key-options.js';
+import type { KeyInfo, SetConditions } from '../../store/client/key-options.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { no, type CommandResult } from '../shared/service.js';
 import { infoJson } from './key-value.js';

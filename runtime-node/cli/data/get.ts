@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import type { KeyValue } from '../../client/keys.js';
+import type { KeyValue } from '../../store/client/keys.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { infoJson, noKey, readOptions, valueJson, withReadOptions, type ReadFlags } from './key-value.js';
 import { done, no, PROCESS_IO, runService, type CommandIo, type CommandResult } from '../shared/service.js';

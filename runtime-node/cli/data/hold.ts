@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import type { SnapshotFloor } from '../../client/holds.js';
+import type { SnapshotFloor } from '../../store/client/holds.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { moment } from './key-value.js';
 import {

@@ -3,10 +3,10 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import { READ_MODES, type ReadMode, type Value } from '../../../core/operations/key-value-command.js';
-import type { KeyInfo, ReadOptions } from '../../client/key-options.js';
+import type { KeyInfo, ReadOptions } from '../../store/client/key-options.js';
 import { wholeNumber, written } from '../shared/arguments.js';
 import { timeJson, withEphemeralOption, withServiceOptions, type ServiceFlags } from '../shared/service.js';
-import { nameText } from '../../support/terminal.js';
+import { nameText } from '../../adapter/support/terminal.js';
 
 /** The flags of the commands that read. */
 export interface ReadFlags extends ServiceFlags {

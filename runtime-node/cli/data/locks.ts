@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import { isWavetankError } from '../../client/common/error.js';
+import { isWavetankError } from '../../service/client/error.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { valueText } from './key-value.js';
 import { refuseArguments } from '../shared/refuse.js';
@@ -18,7 +18,7 @@ import {
   type CommandIo,
   type ServiceFlags,
 } from '../shared/service.js';
-import { nameText } from '../../support/terminal.js';
+import { nameText } from '../../adapter/support/terminal.js';
 
 interface OwnerFlags extends ServiceFlags {
   readonly owner?: string;

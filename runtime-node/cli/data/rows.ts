@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import type { RangeOptions, Row, RowsOptions } from '../../client/ranges.js';
+import type { RangeOptions, Row, RowsOptions } from '../../store/client/ranges.js';
 import { wholeNumber } from '../shared/arguments.js';
 import {
   atOption,
@@ -14,8 +14,8 @@ import {
   type ReadFlags,
 } from './key-value.js';
 import { done, PROCESS_IO, runService, type CommandIo, type CommandResult } from '../shared/service.js';
-import { table } from '../../support/table.js';
-import { nameText } from '../../support/terminal.js';
+import { table } from '../../adapter/support/table.js';
+import { nameText } from '../../adapter/support/terminal.js';
 
 interface RangeFlags extends ReadFlags {
   readonly start?: string;

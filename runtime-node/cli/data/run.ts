@@ -6,13 +6,13 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 
 import { SYNTAX_ERROR } from '../../../core/script/problem.js';
 import type { TransactionPriority } from '../../../core/transactions/calls.js';
-import type { WavetankClient } from '../../client/client.js';
-import { isWavetankError } from '../../client/common/error.js';
-import type { ScriptEntry, ScriptParameters, ScriptResult } from '../../client/scripts.js';
-import { decodeText } from '../../support/decode-text.js';
-import { reasonOf } from '../../support/reason.js';
-import { table } from '../../support/table.js';
-import { readTextFile } from '../../support/text-file.js';
+import type { WavetankClient } from '../../store/client/client.js';
+import { isWavetankError } from '../../service/client/error.js';
+import type { ScriptEntry, ScriptParameters, ScriptResult } from '../../store/client/scripts.js';
+import { decodeText } from '../../adapter/support/decode-text.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { table } from '../../adapter/support/table.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import {
   done,
@@ -25,7 +25,7 @@ import {
   type CommandResult,
   type ServiceFlags,
 } from '../shared/service.js';
-import { nameText } from '../../support/terminal.js';
+import { nameText } from '../../adapter/support/terminal.js';
 import { valueJson, valueText } from './key-value.js';
 
 interface RunFlags extends ServiceFlags {

@@ -3,7 +3,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 
 import type { SequenceRecord } from '../../../core/operations/sequence-command.js';
-import type { UpdateSequenceOptions } from '../../client/sequences.js';
+import type { UpdateSequenceOptions } from '../../store/client/sequences.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments } from '../shared/refuse.js';
 import {

@@ -2,9 +2,9 @@
 
 import { Command } from 'commander';
 
-import type { SetOptions } from '../../client/key-options.js';
-import type { SetResult } from '../../client/keys.js';
-import type { ValueInput } from '../../client/values.js';
+import type { SetOptions } from '../../store/client/key-options.js';
+import type { SetResult } from '../../store/client/keys.js';
+import type { ValueInput } from '../../store/client/values.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { conditionsOf, refusedByCondition, withConditions, type ConditionFlags } from './conditions.js';
 import { infoJson, withKeyValueOptions } from './key-value.js';

@@ -2,8 +2,8 @@
 
 import { complete } from '../../../core/script/complete.js';
 import { highlight, type HighlightKind as ScriptHighlightKind } from '../../../core/script/highlight.js';
-import type { ScriptParameters } from '../../client/scripts.js';
-import { pc } from '../../support/colours.js';
+import type { ScriptParameters } from '../../store/client/scripts.js';
+import { pc } from '../../adapter/support/colours.js';
 
 export interface ShellScripts {
   /** Consumes a line of a script. Returns undefined if the line is not part of one. */

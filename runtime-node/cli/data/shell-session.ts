@@ -5,8 +5,8 @@
 
 import { Command, CommanderError } from 'commander';
 
-import type { WavetankClient } from '../../client/client.js';
-import { isWavetankError } from '../../client/common/error.js';
+import type { WavetankClient } from '../../store/client/client.js';
+import { isWavetankError } from '../../service/client/error.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { createHeldLocks } from '../shared/held-locks.js';
 import { exitCodeOf } from '../shared/refuse.js';
@@ -15,7 +15,7 @@ import { PROCESS_IO, runService, type CommandIo, type ServiceFlags } from '../sh
 import { SERVICE_COMMANDS } from './services.js';
 import { createShellScripts, parametersOf } from './shell-scripts.js';
 import { createShellTransactions } from './shell-transactions.js';
-import { nameText } from '../../support/terminal.js';
+import { nameText } from '../../adapter/support/terminal.js';
 import { wordsIn } from './words.js';
 
 export interface ShellOptions {

@@ -5,8 +5,8 @@
 
 import { Command } from 'commander';
 
-import type { WavetankClient } from '../../client/client.js';
-import type { Session } from '../../client/session.js';
+import type { WavetankClient } from '../../store/client/client.js';
+import type { Session } from '../../store/client/session.js';
 import { wholeNumber } from '../shared/arguments.js';
 import {
   done,

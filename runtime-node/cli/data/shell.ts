@@ -7,12 +7,12 @@ import { clearLine, createInterface, cursorTo, moveCursor, type Interface } from
 
 import { Command, Option } from 'commander';
 
-import { pc } from '../../support/colours.js';
+import { pc } from '../../adapter/support/colours.js';
 import { paint } from './shell-scripts.js';
 import { createShell, type Shell } from './shell-session.js';
 import { clientFor, withConnectionOptions, type ServiceFlags } from '../shared/service.js';
-import { printable, printableInColour, unguardOutput } from '../../support/terminal.js';
-import { textStream } from '../../support/text-file.js';
+import { printable, printableInColour, unguardOutput } from '../../adapter/support/terminal.js';
+import { textStream } from '../../adapter/support/text-file.js';
 import { ExitCode } from '../shared/exit-codes.js';
 
 interface ShellFlags extends ServiceFlags {

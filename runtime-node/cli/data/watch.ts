@@ -5,7 +5,7 @@ import { Command, Option } from 'commander';
 
 import type { KeyChange } from '../../../core/watches/change.js';
 import type { WatchScope } from '../../../core/watches/frames.js';
-import type { WavetankClient } from '../../client/client.js';
+import type { WavetankClient } from '../../store/client/client.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { moment, valueJson } from './key-value.js';
 import {

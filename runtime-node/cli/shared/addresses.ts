@@ -2,8 +2,8 @@
 
 import { InvalidArgumentError, Option } from 'commander';
 
-import { parseAddress, type Address } from '../../support/address.js';
-import { baseOf } from '../../client/common/base-url.js';
+import { parseAddress, type Address } from '../../adapter/support/address.js';
+import { baseOf } from '../../service/client/base-url.js';
 
 /** A parser of `HOST:PORT`. */
 export function hostAndPort(flag: string): (text: string) => Address {

@@ -2,9 +2,9 @@
 
 import type { Command } from 'commander';
 
-import type { CallOptions } from '../../client/common/call-options.js';
-import { createClient, type WavetankClient } from '../../client/client.js';
-import { plainText } from '../../protocol/range-words.js';
+import type { CallOptions } from '../../service/client/call-options.js';
+import { createClient, type WavetankClient } from '../../store/client/client.js';
+import { plainText } from '../../store/protocol/range-words.js';
 import { adminKeyOption, type AdminKeyFlags } from './admin-key-flag.js';
 import { ExitCode } from './exit-codes.js';
 import { refuseArguments } from './refuse.js';

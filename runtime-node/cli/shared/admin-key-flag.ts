@@ -2,8 +2,8 @@
 
 import { InvalidArgumentError, type Option } from 'commander';
 
-import { readAdminKeys } from '../../security/admin-keys.js';
-import { reasonOf } from '../../support/reason.js';
+import { readAdminKeys } from '../../service/security/admin-keys.js';
+import { reasonOf } from '../../adapter/support/reason.js';
 import { optionOf, type Flag } from './flag-table.js';
 
 export interface AdminKeyFile {

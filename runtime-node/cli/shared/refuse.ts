@@ -2,8 +2,8 @@
 
 import { CommanderError, type Command } from 'commander';
 
-import { ownFaultIn } from '../../support/own-fault.js';
-import { reasonOf } from '../../support/reason.js';
+import { ownFaultIn } from '../../adapter/support/own-fault.js';
+import { reasonOf } from '../../adapter/support/reason.js';
 import { ExitCode } from './exit-codes.js';
 
 const CODE = 'wavetank.refused';

@@ -6,15 +6,15 @@
 import type { Command } from 'commander';
 
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { createClient, type WavetankClient } from '../../client/client.js';
-import { isWavetankError, type WavetankError } from '../../client/common/error.js';
-import { askStatus } from '../../client/status-client.js';
+import { createClient, type WavetankClient } from '../../store/client/client.js';
+import { isWavetankError, type WavetankError } from '../../service/client/error.js';
+import { askStatus } from '../../store/client/status-client.js';
 import { endpointsOption } from './addresses.js';
 import { wholeNumber } from './arguments.js';
-import { pc } from '../../support/colours.js';
+import { pc } from '../../adapter/support/colours.js';
 import { ExitCode } from './exit-codes.js';
 import type { HeldLocks } from './held-locks.js';
-import { nameText } from '../../support/terminal.js';
+import { nameText } from '../../adapter/support/terminal.js';
 import { connectionsOf, credentialsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
 import { withJsonOption } from './json-option.js';
 import { UNKNOWN_OUTCOME } from '../../../core/machine/refusals.js';

@@ -5,12 +5,12 @@ import { createSecureContext } from 'node:tls';
 
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
-import type { ConnectionOptions, TlsOptions } from '../../client/common/http-connections.js';
-import { reasonOf } from '../../support/reason.js';
-import { secretsIn, wholeSecret } from '../../support/secret-file.js';
-import { readTextFile } from '../../support/text-file.js';
-import { problemWithToken } from '../../support/token-text.js';
-import { readCertificates, readPrivateKey } from '../../tls/pem-files.js';
+import type { ConnectionOptions, TlsOptions } from '../../service/client/http-connections.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { secretsIn, wholeSecret } from '../../adapter/support/secret-file.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
+import { problemWithToken } from '../../adapter/support/token-text.js';
+import { readCertificates, readPrivateKey } from '../../adapter/tls/pem-files.js';
 import { refuseArguments } from './refuse.js';
 
 /** The contents of the files, not their paths. */

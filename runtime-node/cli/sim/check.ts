@@ -9,14 +9,14 @@ import type { HistoryFormat } from '../../../sim/check/history-files/read.js';
 import type { FailedCas } from '../../../sim/check/history-files/to-operations.js';
 import { UnreadableHistory } from '../../../sim/check/history-files/unreadable.js';
 import type { IsolationLevel } from '../../../sim/check/isolation/anomaly.js';
-import { reasonOf } from '../../support/reason.js';
-import { readTextFile } from '../../support/text-file.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { pc } from '../../support/colours.js';
-import { decodeLeniently } from '../../support/decode-text.js';
+import { pc } from '../../adapter/support/colours.js';
+import { decodeLeniently } from '../../adapter/support/decode-text.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { acceptOption, type AcceptFlag } from './accept-option.js';
-import { writeOutput } from '../../support/output-file.js';
+import { writeOutput } from '../../adapter/support/output-file.js';
 
 interface CheckFlags extends AcceptFlag {
   readonly model: JudgedModel;

@@ -5,9 +5,9 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join, posix, relative, resolve } from 'node:path';
-import { manifestIn } from '../../modules/manifest.js';
-import { TESTED_NODES } from '../../simulator/programs/node-internals/tested-versions.js';
-import type { PackageManager, ToolName } from '../../modules/package-manager.js';
+import { manifestIn } from '../../service/modules/manifest.js';
+import { TESTED_NODES } from '../../tester/programs/node-internals/tested-versions.js';
+import type { PackageManager, ToolName } from '../../service/modules/package-manager.js';
 
 const DOCKERFILE = 'wavetank.Dockerfile';
 const COMPOSE = 'wavetank.compose.yaml';

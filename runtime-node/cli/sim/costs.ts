@@ -12,14 +12,14 @@ import {
 import { costTable } from '../../../sim/costs/text.js';
 import { many, oneLine } from '../../../sim/story/rows.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { writeScenario } from '../../simulator/sweep/failure-files.js';
-import { createProgress } from '../../simulator/sweep/progress.js';
-import { againByFile } from '../../simulator/sweep/reproduce.js';
-import { loadSystem } from '../../systems/load-system.js';
+import { writeScenario } from '../../service/sweep/failure-files.js';
+import { createProgress } from '../../service/sweep/progress.js';
+import { againByFile } from '../../service/sweep/reproduce.js';
+import { loadSystem } from '../../tools/systems/load-system.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { trySystem, variantOption } from './system-file.js';
-import { FAILURE_FOLDER } from '../../support/ignored-folder.js';
+import { FAILURE_FOLDER } from '../../adapter/support/ignored-folder.js';
 
 interface CostFlags {
   readonly system: string;

@@ -3,7 +3,7 @@
 import { createInterface } from 'node:readline';
 import { command as debugCommand, complete as debugCompletion } from '../../../sim/trace/debugger.js';
 import { tellPlace, type Session } from '../../../sim/trace/debugger/session.js';
-import { printable, unguardOutput } from '../../support/terminal.js';
+import { printable, unguardOutput } from '../../adapter/support/terminal.js';
 
 export interface DebugStreams {
   readonly input: NodeJS.ReadableStream;

@@ -2,8 +2,8 @@
 
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { exerciseFileOf, GIVEN, HANDED_OUT } from '../../exercises/folder.js';
-import { localFilesOf } from '../../modules/local-imports.js';
+import { exerciseFileOf, GIVEN, HANDED_OUT } from '../../tools/exercises/folder.js';
+import { localFilesOf } from '../../service/modules/local-imports.js';
 import { commonFiles, json, ownManifest } from './new-files.js';
 
 /**

@@ -5,7 +5,7 @@ import { modelNamed } from '../../../sim/store/models/named-models.js';
 import { DEFAULT_NODE_BOUND, traceOf, type NodeBound } from '../../../sim/store/models/node-model.js';
 import { DEFAULT_RAFT_BOUND, type RaftBound } from '../../../sim/store/models/raft/raft-model.js';
 import { DEFAULT_TRANSACTION_BOUND } from '../../../sim/store/models/transactions/model.js';
-import { traceText } from '../../simulator/sweep/failure-files.js';
+import { traceText } from '../../service/sweep/failure-files.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { describeBreach, type ExploreFlags, type Subject } from './explore-subject.js';
 

@@ -11,22 +11,22 @@ import {
 } from '../../../sim/explore/system-model.js';
 import { nameOf, type Finding } from '../../../sim/system/findings/finding.js';
 import { formOf } from '../../../sim/system/form-of.js';
-import { sourceFor } from '../../modules/trace-source.js';
-import { quoted } from '../../support/quoted.js';
-import { readTextFile } from '../../support/text-file.js';
+import { sourceFor } from '../../service/modules/trace-source.js';
+import { quoted } from '../../adapter/support/quoted.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { pc } from '../../support/colours.js';
-import { createMeter } from '../../support/progress.js';
+import { pc } from '../../adapter/support/colours.js';
+import { createMeter } from '../../adapter/support/progress.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
-import { traceText } from '../../simulator/sweep/failure-files.js';
-import { withExploredStepLimit } from '../../simulator/sweep/step-limit.js';
-import { loadSystem } from '../../systems/load-system.js';
-import { createInspector } from '../../simulator/sweep/reads/inspector.js';
+import { traceText } from '../../service/sweep/failure-files.js';
+import { withExploredStepLimit } from '../../service/sweep/step-limit.js';
+import { loadSystem } from '../../tools/systems/load-system.js';
+import { createInspector } from '../../service/sweep/reads/inspector.js';
 import { acceptOption } from './accept-option.js';
 import { describeBreach, type ExploreFlags, type Subject } from './explore-subject.js';
 import { trySystem, variantOption } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { writeOutput } from '../../support/output-file.js';
+import { writeOutput } from '../../adapter/support/output-file.js';
 
 /** 0: all holds within the bound. 1: a property failed. 2: bad arguments. 3: a limit came first, or a check was left out. */
 const EXIT_CODES: Readonly<Record<ExploreVerdict, number>> = { holds: 0, broken: 1, unknown: 3 };

@@ -6,7 +6,7 @@ import { pinFaults } from '../../../sim/system/pin.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { readScenario } from './scenario-file.js';
-import { loadSystem } from '../../systems/load-system.js';
+import { loadSystem } from '../../tools/systems/load-system.js';
 import { variantOption } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';

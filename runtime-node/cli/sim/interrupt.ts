@@ -2,14 +2,14 @@
 
 import { writeSync } from 'node:fs';
 import type { SweepReport } from '../../../sim/sweep/report.js';
-import { saveSweep } from '../../simulator/sweep/report-file.js';
-import { describeInterrupted, sweepJson, type Again } from '../../simulator/sweep/sweep-text.js';
-import { quoted } from '../../support/quoted.js';
-import { reasonOf } from '../../support/reason.js';
-import { printable } from '../../support/terminal.js';
+import { saveSweep } from '../../service/sweep/report-file.js';
+import { describeInterrupted, sweepJson, type Again } from '../../service/sweep/sweep-text.js';
+import { quoted } from '../../adapter/support/quoted.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { printable } from '../../adapter/support/terminal.js';
 import { endBy } from '../shared/first-process.js';
 import type { SimFlags } from './sim-flags.js';
-import { FAILURE_FOLDER } from '../../support/ignored-folder.js';
+import { FAILURE_FOLDER } from '../../adapter/support/ignored-folder.js';
 
 const REPORT_FILE = `${FAILURE_FOLDER}/interrupted.json`;
 

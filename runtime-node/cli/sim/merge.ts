@@ -5,11 +5,11 @@ import { mergeSweeps, remainingSeeds, type SweepFailure } from '../../../sim/swe
 import { verdictOf } from '../../../sim/sweep/verdict.js';
 import { STORE_SYSTEM } from '../../../sim/system/forms.js';
 import { refuseCaught } from '../shared/refuse.js';
-import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
-import { againBySeed } from '../../simulator/sweep/reproduce.js';
-import { describeCoverage, describeSweep, sweepJson } from '../../simulator/sweep/sweep-text.js';
-import { readSweep } from '../../simulator/sweep/report-file.js';
-import { writeOutput } from '../../support/output-file.js';
+import { SIM_EXIT_CODES } from '../../service/sweep/report-text.js';
+import { againBySeed } from '../../service/sweep/reproduce.js';
+import { describeCoverage, describeSweep, sweepJson } from '../../service/sweep/sweep-text.js';
+import { readSweep } from '../../service/sweep/report-file.js';
+import { writeOutput } from '../../adapter/support/output-file.js';
 
 interface MergeFlags {
   readonly out?: string;

@@ -2,8 +2,8 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageFolder } from '../../support/package-folder.js';
-import { GOES_ON } from './init/goes-on.js';
+import { packageFolder } from '../../adapter/support/package-folder.js';
+import { GOES_ON } from '../../tester/init/goes-on.js';
 
 /** The export of each example. */
 export const EXAMPLES = {

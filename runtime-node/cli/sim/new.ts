@@ -4,10 +4,10 @@ import { execSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
-import { shippedExercises } from '../../exercises/folder.js';
-import { reasonOf } from '../../support/reason.js';
-import { packageVersion } from '../../support/version.js';
-import { quoted } from '../../support/quoted.js';
+import { shippedExercises } from '../../tools/exercises/folder.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { packageVersion } from '../../adapter/support/version.js';
+import { quoted } from '../../adapter/support/quoted.js';
 import { refuse, refuseCaught } from '../shared/refuse.js';
 import { containerFiles, IN_CONTAINER } from './container-files.js';
 import { exerciseFiles, exerciseManifest } from './exercise-files.js';
@@ -19,8 +19,8 @@ import {
   TICKETS_EXAMPLE,
   type Example,
 } from './new-files.js';
-import { packageFolder } from '../../support/package-folder.js';
-import { npmAt } from '../../modules/package-manager.js';
+import { packageFolder } from '../../adapter/support/package-folder.js';
+import { npmAt } from '../../service/modules/package-manager.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 
 type Files = Readonly<Record<string, string>>;

@@ -1,9 +1,9 @@
 /** The profiles of all products, in the help of `wavetank sim`. */
 
-import { PROGRAM_PROFILES } from '../../../sim/processes/storms.js';
+import { PROGRAM_PROFILES } from '../../../sim/tester/processes/storms.js';
 import { PLACES } from '../../../sim/store/entities/scenario.js';
 import { MIX } from '../../../sim/system/storms.js';
-import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
+import { RUNTIME_SYSTEM } from '../../service/modules/trace-source.js';
 import { table, type Row } from './profile-list.js';
 import { STORE_SEEDS_PER_RUNTIME_SEED } from './runtime-sweep.js';
 

@@ -6,14 +6,14 @@ import type { Command } from 'commander';
 import type { SweepReport } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { localFilesOf } from '../../modules/local-imports.js';
-import { annotationsOf, sarifOf, workflowCommands } from '../../simulator/sweep/annotations.js';
-import { differenceFrom, repositoryRoot, type Difference } from '../../simulator/sweep/git.js';
-import type { Findings } from '../../simulator/sweep/findings.js';
-import { sweepHooksOf } from '../../simulator/sweep/hooks.js';
+import { localFilesOf } from '../../service/modules/local-imports.js';
+import { annotationsOf, sarifOf, workflowCommands } from '../../service/sweep/annotations.js';
+import { differenceFrom, repositoryRoot, type Difference } from '../../service/sweep/git.js';
+import type { Findings } from '../../service/sweep/findings.js';
+import { sweepHooksOf } from '../../service/sweep/hooks.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import type { SimFlags } from './sim-flags.js';
-import { writeOutput } from '../../support/output-file.js';
+import { writeOutput } from '../../adapter/support/output-file.js';
 
 /** Refuses a bad revision or file before the sweep, which takes minutes. Returns the changes for `--since`. */
 export async function preparePullRequest(
@@ -42,7 +42,7 @@ export async function preparePullRequest(
 
 async function filesOf(system: AnySystem, file: string): Promise<readonly string[]> {
   // Other sweeps do not load the tester.
-  const { inputsOf } = await import('../../simulator/comparison/sweep/changes/inputs.js');
+  const { inputsOf } = await import('../../tester/comparison/sweep/changes/inputs.js');
   const imported = existsSync(file) ? localFilesOf(resolve(file)) : [];
   return [...imported.map(({ path }) => path), ...inputsOf(system)];
 }

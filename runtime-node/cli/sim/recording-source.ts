@@ -4,8 +4,8 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs';
 
 import { isRecording, MAGIC } from '../../../sim/recording/format.js';
 import { readHeader, type RecordingFile } from '../../../sim/recording/segment.js';
-import { EXTENSION } from '../../recorder/files.js';
-import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
+import { EXTENSION } from '../../adapter/recorder/files.js';
+import { hasChanged, systemFileOf } from '../../service/modules/trace-source.js';
 
 export function isRecordingPath(path: string): boolean {
   const stats = statSync(path);

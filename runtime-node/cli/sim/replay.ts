@@ -17,13 +17,13 @@ import { parseTrace, walkTrace, type Trace, type Walk } from '../../../sim/trace
 import type { SystemSubject } from '../../../sim/trace/subject.js';
 import { describeInput, describeNode } from '../../../sim/trace/line-text.js';
 import { buildTimeline, lastLine, type Timeline } from '../../../sim/trace/timeline.js';
-import { hasChanged } from '../../modules/trace-source.js';
-import { readRecording } from '../../recorder/files.js';
-import { readTextFile } from '../../support/text-file.js';
-import { packageVersion } from '../../support/version.js';
+import { hasChanged } from '../../service/modules/trace-source.js';
+import { readRecording } from '../../adapter/recorder/files.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
+import { packageVersion } from '../../adapter/support/version.js';
 import { seconds, wholeNumber } from '../shared/arguments.js';
-import { pc } from '../../support/colours.js';
-import { quoted } from '../../support/quoted.js';
+import { pc } from '../../adapter/support/colours.js';
+import { quoted } from '../../adapter/support/quoted.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { debug } from './debug.js';
 import { inspectLine } from './inspect.js';
@@ -40,11 +40,11 @@ import {
   type ExportFormat,
   type View,
 } from './replay-views.js';
-import { loadRecordedSystem, loadSystem } from '../../systems/load-system.js';
+import { loadRecordedSystem, loadSystem } from '../../tools/systems/load-system.js';
 import { trySystem } from './system-file.js';
 import { withStoryWords } from '../../../sim/story/debugger-words.js';
-import { writeOutput } from '../../support/output-file.js';
-import { filledInRun } from '../../support/hiding.js';
+import { writeOutput } from '../../adapter/support/output-file.js';
+import { filledInRun } from '../../adapter/support/hiding.js';
 import { systemFileFor } from './scenario-file.js';
 
 interface ReplayFlags {

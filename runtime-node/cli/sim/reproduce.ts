@@ -2,14 +2,14 @@
 
 import { basename, dirname, resolve } from 'node:path';
 import { Command } from 'commander';
-import { quoted } from '../../support/quoted.js';
-import { loadSystem } from '../../systems/load-system.js';
+import { quoted } from '../../adapter/support/quoted.js';
+import { loadSystem } from '../../tools/systems/load-system.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { withChosenSystem, readScenario } from './scenario-file.js';
 import { trySystem } from './system-file.js';
-import { writeOutput } from '../../support/output-file.js';
-import { FAILURE_FOLDER } from '../../support/ignored-folder.js';
+import { writeOutput } from '../../adapter/support/output-file.js';
+import { FAILURE_FOLDER } from '../../adapter/support/ignored-folder.js';
 
 interface ReproduceFlags extends JsonFlag {
   readonly system?: string;
@@ -47,8 +47,8 @@ async function reproduce(file: string, given: ReproduceFlags, command: Command):
   const system = await loadSystem(flags.system).catch((error: unknown) => refuseCaught(command, error));
   const scenario = readScenario(file, system, command);
   // The help of other commands does not load the simulator of programs.
-  const { reproductionOf } = await import('../../simulator/reproduction/reproduction.js');
-  const { NotCovered } = await import('../../simulator/reproduction/evidence.js');
+  const { reproductionOf } = await import('../../tester/reproduction/reproduction.js');
+  const { NotCovered } = await import('../../tester/reproduction/evidence.js');
   const text = await trySystem(flags.system, command, () => {
     try {
       return reproductionOf(system, scenario, flags.system ?? '');

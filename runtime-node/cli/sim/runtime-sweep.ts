@@ -4,7 +4,7 @@
  */
 
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
-import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
+import { RUNTIME_SYSTEM } from '../../service/modules/trace-source.js';
 import type { SimFlags } from './sim-flags.js';
 
 /** A sweep of the store also tests the real client and server: it runs their seed N if it includes the store's seed 10 * N. */

@@ -5,13 +5,13 @@ import type { Command } from 'commander';
 import { parseJsonFile } from '../../../core/data/json-file.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { STORE_SYSTEM } from '../../../sim/system/forms.js';
-import { RUNTIME_SYSTEM, STORE_NAME, systemFileOf, type Origin } from '../../modules/trace-source.js';
-import { readTextFile } from '../../support/text-file.js';
-import { BadFile } from '../../simulator/sweep/bad-file.js';
-import { headerIn, loadScenario } from '../../simulator/sweep/scenario-file.js';
+import { RUNTIME_SYSTEM, STORE_NAME, systemFileOf, type Origin } from '../../service/modules/trace-source.js';
+import { readTextFile } from '../../adapter/support/text-file.js';
+import { BadFile } from '../../service/sweep/bad-file.js';
+import { headerIn, loadScenario } from '../../service/sweep/scenario-file.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { isInUsersProject } from '../../modules/users-project.js';
+import { isInUsersProject } from '../../service/modules/users-project.js';
 
 /** Reads the scenario for this system from a file. Any other content ends the command with an error. */
 export function readScenario(file: string, system: AnySystem, command: Command, variant?: string): Scenario {
@@ -58,7 +58,7 @@ export async function withChosenSystem<Flags extends { readonly system?: string 
 }
 
 async function guardAgainstStore(command: Command): Promise<void> {
-  const { REQUESTS_FILE } = await import('../../simulator/requests/format.js');
+  const { REQUESTS_FILE } = await import('../../tester/requests/format.js');
   if (existsSync(REQUESTS_FILE))
     refuseArguments(
       command,

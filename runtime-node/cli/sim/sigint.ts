@@ -8,7 +8,7 @@
 import { once } from 'node:events';
 import { createContext, Script } from 'node:vm';
 import { Worker } from 'node:worker_threads';
-import { surroundTasks } from '../../support/own-task.js';
+import { surroundTasks } from '../../adapter/support/own-task.js';
 
 const INTERRUPTED = 'ERR_SCRIPT_EXECUTION_INTERRUPTED';
 /** The places of two flags: the thread is told to leave its script, and it has done so. */

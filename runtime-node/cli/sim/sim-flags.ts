@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { Shard } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { refuseCaught } from '../shared/refuse.js';
-import { loadSystem } from '../../systems/load-system.js';
+import { loadSystem } from '../../tools/systems/load-system.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 
 export interface SimFlags {

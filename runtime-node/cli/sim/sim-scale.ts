@@ -6,7 +6,7 @@ import { runScale } from '../../../sim/store/scale/scale.js';
 import { DEFAULT_SCALE_SETTINGS, scaleSettingsProblem } from '../../../sim/store/scale/settings.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
-import { createMeter } from '../../support/progress.js';
+import { createMeter } from '../../adapter/support/progress.js';
 import { refuseArguments } from '../shared/refuse.js';
 
 interface Flags {

@@ -3,8 +3,8 @@
 import { Session } from 'node:inspector';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { locationsFrom } from '../../support/code-locations.js';
-import { packageFolder } from '../../support/package-folder.js';
+import { locationsFrom } from '../../adapter/support/code-locations.js';
+import { packageFolder } from '../../adapter/support/package-folder.js';
 
 /** Returns a function that undoes it, and says whether the debugger has stopped. A session within the process answers at once. */
 export function stopInUserCode(): () => boolean {

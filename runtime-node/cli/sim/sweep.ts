@@ -5,21 +5,21 @@ import { seedsDone, type SweepReport } from '../../../sim/sweep/report.js';
 import { verdictOf } from '../../../sim/sweep/verdict.js';
 import type { FailureReport } from '../../../sim/story/report.js';
 import type { Verdict } from '../../../sim/system/system.js';
-import { sweepHooksOf } from '../../simulator/sweep/hooks.js';
-import { withLastWords, type LastWords, type StuckTurn } from '../../simulator/sweep/last-words.js';
-import { sweepFileText } from '../../simulator/sweep/report-file.js';
-import { withStuckRun, type Standing } from '../../simulator/sweep/stuck-run.js';
-import { SWEEP_WORKER } from '../../systems/workers.js';
-import { inOwnTask } from '../../support/own-task.js';
-import { BadFile } from '../../simulator/sweep/bad-file.js';
-import { concludeSweep } from '../../simulator/sweep/conclusion.js';
-import { tuneV8ForSweep } from '../../simulator/sweep/engine.js';
-import { printEarlyReport, printFound, printReport, printStory } from '../../simulator/sweep/early-text.js';
-import { createFindings } from '../../simulator/sweep/findings.js';
-import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
-import { describeSweep, sweepJson, type Again } from '../../simulator/sweep/sweep-text.js';
-import { runSweep } from '../../simulator/sweep/sweep.js';
-import { printable } from '../../support/terminal.js';
+import { sweepHooksOf } from '../../service/sweep/hooks.js';
+import { withLastWords, type LastWords, type StuckTurn } from '../../service/sweep/last-words.js';
+import { sweepFileText } from '../../service/sweep/report-file.js';
+import { withStuckRun, type Standing } from '../../service/sweep/stuck-run.js';
+import { SWEEP_WORKER } from '../../tools/systems/workers.js';
+import { inOwnTask } from '../../adapter/support/own-task.js';
+import { BadFile } from '../../service/sweep/bad-file.js';
+import { concludeSweep } from '../../service/sweep/conclusion.js';
+import { tuneV8ForSweep } from '../../service/sweep/engine.js';
+import { printEarlyReport, printFound, printReport, printStory } from '../../service/sweep/early-text.js';
+import { createFindings } from '../../service/sweep/findings.js';
+import { SIM_EXIT_CODES } from '../../service/sweep/report-text.js';
+import { describeSweep, sweepJson, type Again } from '../../service/sweep/sweep-text.js';
+import { runSweep } from '../../service/sweep/sweep.js';
+import { printable } from '../../adapter/support/terminal.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { endBy } from '../shared/first-process.js';
 import { stopAtSigint } from './sigint.js';
@@ -27,7 +27,7 @@ import { endInterrupted } from './interrupt.js';
 import { annotate, preparePullRequest } from './pull-request.js';
 import { runtimeFlagsOf } from './runtime-sweep.js';
 import { profilesUsed, systemOf, type SimFlags } from './sim-flags.js';
-import { hidden } from '../../support/hiding.js';
+import { hidden } from '../../adapter/support/hiding.js';
 
 /** @param onShrunk gets the name of the shrunk failure's files, without an extension. */
 export async function sweep(
@@ -96,7 +96,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
   };
   const profileOf = await profilesUsed(flags);
   const hasComparison = sweepHooksOf(system).runPhase !== undefined;
-  const files = hasComparison ? await import('../../simulator/comparison/sweep/warning-files.js') : undefined;
+  const files = hasComparison ? await import('../../tester/comparison/sweep/warning-files.js') : undefined;
   const findings = createFindings(system, options);
   let standing: (() => Standing) | undefined;
   let swept: SweepReport | undefined;
@@ -105,7 +105,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     const last = swept ?? (standing && withStuckRun(standing(), stuck));
     return last === undefined ? {} : lastWordsOf(last, flags, findings.again);
   };
-  const { outside } = hasComparison ? await import('../../simulator/programs/node/process.js') : {};
+  const { outside } = hasComparison ? await import('../../tester/programs/node/process.js') : {};
   const end = (): never =>
     standing ? endInterrupted(standing().report, findings.again, flags) : endBy('SIGINT');
   // Other sweeps print their failures early, and are quick to repeat. A program may be in its turn, with its guards in place.

@@ -2,9 +2,9 @@
 
 import { CommanderError, Option, type Command } from 'commander';
 import { thrownInWords } from '../../../sim/world/authored.js';
-import { ownFaultIn } from '../../support/own-fault.js';
-import { inOwnTask } from '../../support/own-task.js';
-import { userFrameOf } from '../../support/user-frame.js';
+import { ownFaultIn } from '../../adapter/support/own-fault.js';
+import { inOwnTask } from '../../adapter/support/own-task.js';
+import { userFrameOf } from '../../adapter/support/user-frame.js';
 import { refuseArguments } from '../shared/refuse.js';
 
 export function variantOption(): Option {

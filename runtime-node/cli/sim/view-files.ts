@@ -2,8 +2,8 @@
 
 import { existsSync, statSync } from 'node:fs';
 import type { GivenFile } from '../../../sim/page/protocol.js';
-import { MAX_FILE_BYTES, requireSmallEnough } from '../../page/limits.js';
-import { readRecording, recordingFiles } from '../../recorder/files.js';
+import { MAX_FILE_BYTES, requireSmallEnough } from '../../tools/page/limits.js';
+import { readRecording, recordingFiles } from '../../adapter/recorder/files.js';
 
 /** If the recordings are too large, only the newest files are read. @throws Error with the cause and the remedy. */
 export function readViewFiles(paths: readonly string[], say: (note: string) => void): readonly GivenFile[] {

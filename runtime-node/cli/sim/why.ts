@@ -9,7 +9,7 @@ import { wholeNumber } from '../shared/arguments.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
 import { withChosenSystem } from './scenario-file.js';
 import { trySystem } from './system-file.js';
-import { rewriteLine } from '../../support/terminal.js';
+import { rewriteLine } from '../../adapter/support/terminal.js';
 
 interface WhyFlags extends InputFlags {
   readonly runs: number;

@@ -6,9 +6,9 @@ import { dirname, join } from 'node:path';
 import type { StoredFile } from '../../../core/backup/catalog.js';
 import { backupIdOf } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
-import { createFile, readIfThere, syncFolder, writeWhole } from '../../storage/files.js';
-import { codeOf } from '../../storage/trouble.js';
-import { IGNORE_ALL } from '../../support/ignored-folder.js';
+import { createFile, readIfThere, syncFolder, writeWhole } from '../../adapter/storage/files.js';
+import { codeOf } from '../../adapter/storage/trouble.js';
+import { IGNORE_ALL } from '../../adapter/support/ignored-folder.js';
 import type { BackupFiles } from './files.js';
 
 export function folderFiles(root: string): BackupFiles {

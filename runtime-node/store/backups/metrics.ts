@@ -1,7 +1,7 @@
 /** The backups of a node, for Prometheus. */
 
 import type { BackupOutcome } from '../../../core/backup/outcome.js';
-import { renderMetrics, type Sample } from '../../support/exposition.js';
+import { renderMetrics, type Sample } from '../../adapter/support/exposition.js';
 
 export interface BackupCounts {
   /** The start time of the newest backup of this cluster that this node has made or seen; 0 for none. */

@@ -21,12 +21,12 @@ import type { PartitionState } from '../../../core/partition/partition.js';
 import { cleanedRecord, isRecordOf } from '../../../core/wire/records/history-records.js';
 import { referencesIn } from '../../../core/wire/records/leaf-pages.js';
 import { decodeStored, encodeStored, encodeStoredPieces } from '../../../core/wire/records/stored.js';
-import { syncFolder } from '../../storage/files.js';
-import { openStorage, type StorageOptions } from '../../storage/open.js';
-import { codeOf, STILL_DURABLE } from '../../storage/trouble.js';
-import { StartRefused } from '../../support/start-refused.js';
+import { syncFolder } from '../../adapter/storage/files.js';
+import { openStorage, type StorageOptions } from '../../adapter/storage/open.js';
+import { codeOf, STILL_DURABLE } from '../../adapter/storage/trouble.js';
+import { StartRefused } from '../../adapter/support/start-refused.js';
 import { fileTrouble } from './folder-files.js';
-import '../../host/digests.js';
+import '../../adapter/host/digests.js';
 
 export interface NewCluster {
   /** The folder to create. It must not exist, or must be empty. */

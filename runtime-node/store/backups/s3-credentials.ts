@@ -12,8 +12,8 @@ import {
   getProfileName,
   parseKnownFiles,
   type S3ClientConfig,
-} from '../../libraries/aws.js';
-import { reasonOf } from '../../storage/trouble.js';
+} from '../../adapter/libraries/aws.js';
+import { reasonOf } from '../../adapter/storage/trouble.js';
 import type { S3Settings } from './options.js';
 
 type Credentials = NonNullable<S3ClientConfig['credentials']>;

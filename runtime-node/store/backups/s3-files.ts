@@ -16,7 +16,7 @@ import {
   PutObjectCommand,
   S3Client,
   type ListObjectsV2CommandOutput,
-} from '../../libraries/aws.js';
+} from '../../adapter/libraries/aws.js';
 import type { BackupFiles } from './files.js';
 import type { S3Location, S3Settings } from './options.js';
 import { credentialsOf, regionOf } from './s3-credentials.js';

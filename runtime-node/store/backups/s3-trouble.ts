@@ -1,7 +1,7 @@
 /** Explains a failed request to S3 for the operator, and decides whether a retry may succeed. */
 
-import { S3ServiceException } from '../../libraries/aws.js';
-import { codeOf, reasonOf } from '../../storage/trouble.js';
+import { S3ServiceException } from '../../adapter/libraries/aws.js';
+import { codeOf, reasonOf } from '../../adapter/storage/trouble.js';
 
 export interface S3Trouble {
   readonly text: string;

@@ -18,10 +18,10 @@ import {
 import { BackupError } from '../../../core/backup/outcome.js';
 import { findGarbage } from '../../../core/backup/retention.js';
 import type { NodeMachine } from '../../../core/node/host.js';
-import { saySeldom } from '../../support/rate-limited-log.js';
-import { StartRefused } from '../../support/start-refused.js';
-import type { Log } from '../../support/log.js';
-import { reasonOf } from '../../storage/trouble.js';
+import { saySeldom } from '../../adapter/support/rate-limited-log.js';
+import { StartRefused } from '../../adapter/support/start-refused.js';
+import type { Log } from '../../adapter/support/log.js';
+import { reasonOf } from '../../adapter/storage/trouble.js';
 import { createCutter, type CutNode } from './cutter.js';
 import { deleteGarbage, provenGarbage, reportOf, type GarbageReport } from './garbage.js';
 import { infosOfCatalog, infosOfChain, type BackupInfo } from './info.js';

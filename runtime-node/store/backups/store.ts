@@ -11,7 +11,7 @@ import {
 } from '../../../core/backup/catalog.js';
 import { manifestName, parseManifest, type Manifest } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
-import { decodeText } from '../../support/decode-text.js';
+import { decodeText } from '../../adapter/support/decode-text.js';
 import type { BackupFiles } from './files.js';
 import { folderFiles } from './folder-files.js';
 import { DEFAULT_STORE_TIMEOUT_MS, s3LocationOf, type StoreOptions } from './options.js';

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { reportOf } from '../../../core/actors/entities/attempts.js';
 import type { EffectAttempt } from '../../../core/actors/entities/courier-state.js';
 import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../core/operations/command.js';
-import { endsCall, type Outcome } from '../../host/effect-executor.js';
+import { endsCall, type Outcome } from '../../adapter/host/effect-executor.js';
 import { createReportLines } from './report-lines.js';
 
 export interface Reports {

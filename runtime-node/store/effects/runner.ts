@@ -16,9 +16,9 @@ import type { AnyEffect } from '../../../core/machine/effect.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
 import { describeEntityKey } from '../../../core/operations/entity-command.js';
-import type { Abort, Executor, Outcome } from '../../host/effect-executor.js';
-import type { Log } from '../../support/log.js';
-import { saySeldom } from '../../support/rate-limited-log.js';
+import type { Abort, Executor, Outcome } from '../../adapter/host/effect-executor.js';
+import type { Log } from '../../adapter/support/log.js';
+import { saySeldom } from '../../adapter/support/rate-limited-log.js';
 import type { HostedEffects } from '../node-host.js';
 import { createReports, hasSucceeded } from './reports.js';
 

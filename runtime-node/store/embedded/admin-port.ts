@@ -2,13 +2,13 @@
 
 import { readBody } from '../rest/fields.js';
 import type { PlacementBackend } from '../service/placement.js';
-import { BadRequest } from '../../support/problem.js';
-import type { AdminPort } from '../../client/admin-port.js';
-import { WavetankError } from '../../client/common/error.js';
-import type { Fields } from '../../client/common/json-body.js';
+import { BadRequest } from '../../adapter/support/problem.js';
+import type { AdminPort } from '../client/admin-port.js';
+import { WavetankError } from '../../service/client/error.js';
+import type { Fields } from '../../service/client/json-body.js';
 import { PARTITIONING_ENDPOINTS } from '../endpoints/partitioning.js';
-import { HostStopped } from '../../host/host.js';
-import { codeOfRefusal } from '../../support/refusal.js';
+import { HostStopped } from '../../adapter/host/host.js';
+import { codeOfRefusal } from '../../adapter/support/refusal.js';
 import type { EntityNode } from '../service/entity-node.js';
 import { ENTITY_QUERIES } from '../service/entity-queries.js';
 import { RUN_QUERIES } from '../service/run-queries.js';

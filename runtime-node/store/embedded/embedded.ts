@@ -5,7 +5,7 @@
 
 import type { Added } from '../../../core/machine/added.js';
 import type { Caller } from '../../../core/machine/caller.js';
-import { clientOver, type ApplicationClient, type WavetankClient } from '../../client/client.js';
+import { clientOver, type ApplicationClient, type WavetankClient } from '../client/client.js';
 import type { EmbeddedOptions, RunningNode } from './start-node.js';
 
 /** A node in this process, with the methods of a client. Dispose of it to stop it. */

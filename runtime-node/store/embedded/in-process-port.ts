@@ -5,11 +5,11 @@ import { randomBytes } from 'node:crypto';
 import type { ClientAnswer, ClientCall, Operation, RequestId } from '../../../core/operations/command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
 import { Marks, newsOf, RENEWALS_AT_ONCE, type MarkedCall } from '../../../core/operations/marked-call.js';
-import { markedCall } from '../../client/marks.js';
+import { markedCall } from '../client/marks.js';
 import { refusal } from '../../../core/operations/operation.js';
 import { problemWithWrites } from '../service/requests/batch.js';
-import { changesSomething, describeAsk, isDoneOnce } from '../../client/request.js';
-import { WavetankError } from '../../client/common/error.js';
+import { changesSomething, describeAsk, isDoneOnce } from '../client/request.js';
+import { WavetankError } from '../../service/client/error.js';
 import type {
   AnswerTo,
   ClientRequest,
@@ -18,17 +18,17 @@ import type {
   BatchRequest,
   ClientPort,
   Prepared,
-} from '../../client/port.js';
-import { HostStopped } from '../../host/host.js';
-import { CLIENT_LIMITS } from '../../http/limits.js';
-import { createTurns, type Turns } from '../../http/turns.js';
-import { AccessRefused } from '../../support/refusal.js';
+} from '../client/port.js';
+import { HostStopped } from '../../adapter/host/host.js';
+import { CLIENT_LIMITS } from '../../service/http/limits.js';
+import { createTurns, type Turns } from '../../service/http/turns.js';
+import { AccessRefused } from '../../adapter/support/refusal.js';
 import { mapOf, type RangeService } from '../ranges/service.js';
 import { asRead } from './as-read.js';
 import { withOwnBytes } from './copies.js';
 import { bucketRows, rangePage, scanRows } from './pages.js';
 import { answerSession, type TransactingNode } from './sessions.js';
-import type { OperationId } from '../../client/port.js';
+import type { OperationId } from '../client/port.js';
 
 export interface InProcessNode extends TransactingNode {
   readonly partitions: number;

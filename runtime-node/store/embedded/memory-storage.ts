@@ -1,7 +1,7 @@
 /** An in-memory storage. Its node never restarts, so it keeps only the records that the running node may still read. */
 
 import { COLD_PREFIX, type Persist, type StorageChange } from '../../../core/machine/machine.js';
-import type { StoragePort, WriteListener } from '../../host/host.js';
+import type { StoragePort, WriteListener } from '../../adapter/host/host.js';
 
 /** Every write counts as durable at once. */
 export function createMemoryStorage<Stored>(): StoragePort<Stored> {

@@ -3,8 +3,8 @@
 import { decodeCaller, encodeCaller } from '../../../core/entities/authorize.js';
 import type { Caller } from '../../../core/machine/caller.js';
 import type { RequestId } from '../../../core/operations/command.js';
-import { MAX_CLAIMS_BYTES } from '../../security/jwt-verifier.js';
-import { hashOfToken } from '../../security/tokens.js';
+import { MAX_CLAIMS_BYTES } from '../../service/security/jwt-verifier.js';
+import { hashOfToken } from '../../service/security/tokens.js';
 import type { Request } from '../service/entity-reads.js';
 import { ANY, refuseUnknown, type Known } from '../../../core/machine/known-options.js';
 import { FLAG } from '../../../core/machine/value-checks.js';

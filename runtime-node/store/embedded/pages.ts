@@ -2,7 +2,7 @@
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import type { PartitionMap } from '../../../core/placement/partition-map.js';
-import type { AnswerTo, RangeReadRequest, RowsRequest } from '../../client/port.js';
+import type { AnswerTo, RangeReadRequest, RowsRequest } from '../client/port.js';
 import {
   readAllRows,
   readBucketRows,

@@ -19,7 +19,7 @@ import type {
   ScriptOutcome,
   SessionOutcome,
   SessionRequest,
-} from '../../client/port.js';
+} from '../client/port.js';
 import { operate, pagesOf } from '../service/calls/session.js';
 import { ofAnyNode, type InSession } from '../service/requests/request.js';
 import { stepOf } from '../service/requests/session.js';

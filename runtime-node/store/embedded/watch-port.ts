@@ -1,8 +1,8 @@
 /** The watches of a node in this process. */
 
 import { isTerminal, type WatchFrame } from '../../../core/watches/frames.js';
-import { WavetankError } from '../../client/common/error.js';
-import type { WatchPort } from '../../client/watch-port.js';
+import { WavetankError } from '../../service/client/error.js';
+import type { WatchPort } from '../client/watch-port.js';
 import type { WatchService } from '../watches/service.js';
 
 /** @param fatal returns the reason if the node has failed, and undefined while it runs. */

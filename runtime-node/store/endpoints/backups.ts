@@ -3,8 +3,8 @@
 import type { FastifyRequest } from 'fastify';
 
 import { backupIdOf } from '../../../core/backup/manifest.js';
-import { needs, needsWithAdminKey, type RouteTable } from '../../security/routes.js';
-import { BadRequest } from '../../support/problem.js';
+import { needs, needsWithAdminKey, type RouteTable } from '../../service/security/routes.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import type { BackupJobs } from '../backups/service.js';
 import { garbageMessage, infoMessage, listMessage, restoreMessage } from '../grpc/messages/backup.js';
 import { readMessage, type Message } from '../grpc/messages/reader.js';
@@ -18,7 +18,7 @@ import {
   problemWithRestore,
   type ProblemWith,
 } from '../service/requests/backup.js';
-import { jsonOf } from '../../http/admin-body.js';
+import { jsonOf } from '../../service/http/admin-body.js';
 import type { Endpoint } from './endpoint.js';
 
 /** A replicated service has these routes too, so they need nothing else of the store. */

@@ -4,8 +4,8 @@ import { randomUUID } from 'node:crypto';
 
 import { nameIn } from '../../../core/operations/operation-table.js';
 import type { SessionAnswer } from '../../../core/transactions/calls.js';
-import type { Json } from '../../http/json-pieces.js';
-import type { RouteTable } from '../../security/routes.js';
+import type { Json } from '../../service/http/json-pieces.js';
+import type { RouteTable } from '../../service/security/routes.js';
 import * as messages from '../grpc/messages/data.js';
 import type { Message } from '../grpc/messages/reader.js';
 import {

@@ -1,13 +1,13 @@
 /** A row of the table of endpoints, and the functions that build its handlers for REST and gRPC from one reader. */
 
 import type { Operation } from '../../../core/operations/command.js';
-import { parseObject } from '../../client/common/json-body.js';
-import { WANTS_JSON } from '../../http/errors.js';
-import type { Json } from '../../http/json-pieces.js';
-import { sendJson } from '../../http/send.js';
-import type { Protection, Route, RouteTable } from '../../security/routes.js';
-import { BadRequest } from '../../support/problem.js';
-import { PROMPT_REFUSAL } from '../../support/prompt-refusal.js';
+import { parseObject } from '../../service/client/json-body.js';
+import { WANTS_JSON } from '../../service/http/errors.js';
+import type { Json } from '../../service/http/json-pieces.js';
+import { sendJson } from '../../service/http/send.js';
+import type { Protection, Route, RouteTable } from '../../service/security/routes.js';
+import { BadRequest } from '../../adapter/support/problem.js';
+import { PROMPT_REFUSAL } from '../../adapter/support/prompt-refusal.js';
 import type { WriteAnswer } from '../grpc/messages/data.js';
 import { readMessage, type Message } from '../grpc/messages/reader.js';
 import type { JsonCall, RestContext } from '../rest/context.js';
@@ -17,7 +17,7 @@ import { gateOf, type ApiBackend, type MaybeRefused } from '../service/backend.j
 import type { IsWanted } from '../service/calls/batch.js';
 import { ask, askThen, type Answered } from '../service/calls/operation.js';
 import type { RequestReader } from '../service/request-reader.js';
-import { jsonOf } from '../../http/admin-body.js';
+import { jsonOf } from '../../service/http/admin-body.js';
 import type { ParsedRequest } from '../service/requests/request.js';
 
 export interface Endpoint extends Route<RestContext>, GrpcMethod {

@@ -1,6 +1,6 @@
 /** The endpoints for key ranges and placement. The embedded node calls them without HTTP. */
 
-import { needs, needsWithAdminKey, type RouteTable } from '../../security/routes.js';
+import { needs, needsWithAdminKey, type RouteTable } from '../../service/security/routes.js';
 import { named, placementMessage, rangeMapMessage } from '../grpc/messages/cluster.js';
 import { describeAnswer, moveReplica, statusOf } from '../service/cluster.js';
 import { reportPlacement } from '../service/placement-report.js';

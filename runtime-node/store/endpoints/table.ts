@@ -4,9 +4,9 @@
  * access checks and the reference are all made from these rows.
  */
 
-import { DATA_ROUTE } from '../../http/body.js';
-import { ACCESS_ROUTES } from '../../security/access-routes.js';
-import { needs, needsWithAdminKey, type RouteTable } from '../../security/routes.js';
+import { DATA_ROUTE } from '../../service/http/body.js';
+import { ACCESS_ROUTES } from '../../service/security/access-routes.js';
+import { needs, needsWithAdminKey, type RouteTable } from '../../service/security/routes.js';
 import { leaveMessage, membershipMessage, routingMessage } from '../grpc/messages/cluster.js';
 import { askEntityRoute, entityQueryRoute, readEntityRoute } from '../rest/entities.js';
 import { joinedCallsRoute } from '../rest/joined-calls.js';

@@ -7,12 +7,12 @@
  */
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
-import { Metadata, type MethodDefinition, type ServerDuplexStream } from '../../libraries/grpc.js';
-import type { PortLimits } from '../../http/client-port.js';
-import type { Reservation } from '../../http/parsing.js';
-import { bytesIn } from '../../http/waiting-callers.js';
-import type { Log } from '../../support/log.js';
-import { AccessRefused } from '../../support/refusal.js';
+import { Metadata, type MethodDefinition, type ServerDuplexStream } from '../../adapter/libraries/grpc.js';
+import type { PortLimits } from '../../service/http/client-port.js';
+import type { Reservation } from '../../service/http/parsing.js';
+import { bytesIn } from '../../service/http/waiting-callers.js';
+import type { Log } from '../../adapter/support/log.js';
+import { AccessRefused } from '../../adapter/support/refusal.js';
 import { limitsOf, requestsUnderWay } from '../service/backend.js';
 import {
   KEY_VALUE_PAYLOADS,

@@ -1,6 +1,6 @@
 /** Builds the messages of a batch stream from answers whose fields are already encoded. The bytes equal those of the general encoder. */
 
-import type { protobuf } from '../../libraries/protobuf.js';
+import type { protobuf } from '../../adapter/libraries/protobuf.js';
 import type { RouteHint } from '../service/backend.js';
 import { routeFields } from './messages/data.js';
 import { FRAME, FRAME_TAG, ITEM_TAG, REQUEST_ID_TAG, TYPE_TAG } from './frames.js';

@@ -1,10 +1,10 @@
 /** The gRPC status for an error of a call. */
 
 import { BackupError, type BackupOutcome } from '../../../core/backup/outcome.js';
-import { Metadata, status } from '../../libraries/grpc.js';
-import type { Log } from '../../support/log.js';
-import { BadRequest } from '../../support/problem.js';
-import { AccessRefused } from '../../support/refusal.js';
+import { Metadata, status } from '../../adapter/libraries/grpc.js';
+import type { Log } from '../../adapter/support/log.js';
+import { BadRequest } from '../../adapter/support/problem.js';
+import { AccessRefused } from '../../adapter/support/refusal.js';
 import { AnswerTooLarge } from '../endpoints/data.js';
 import { statusOfRefusal, type RefusedStatus } from './grpc-guard.js';
 

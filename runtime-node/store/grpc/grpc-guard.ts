@@ -6,13 +6,13 @@ import {
   type handleUnaryCall,
   type Metadata,
   type ServerInterceptor,
-} from '../../libraries/grpc.js';
+} from '../../adapter/libraries/grpc.js';
 import { streamOf } from './message-guard.js';
 import type { Message } from './messages/reader.js';
-import type { Audit } from '../../security/audit.js';
-import type { Caller, Gate } from '../../security/gate.js';
-import type { Action } from '../../security/permissions.js';
-import { AccessRefused, refusalBy } from '../../support/refusal.js';
+import type { Audit } from '../../service/security/audit.js';
+import type { Caller, Gate } from '../../service/security/gate.js';
+import type { Action } from '../../service/security/permissions.js';
+import { AccessRefused, refusalBy } from '../../adapter/support/refusal.js';
 import { GRPC_METHODS } from '../endpoints/table.js';
 
 export interface RefusedStatus {

@@ -7,7 +7,7 @@ import {
   type ServerWritableStream,
   type ServiceDefinition,
   type UntypedServiceImplementation,
-} from '../../libraries/grpc.js';
+} from '../../adapter/libraries/grpc.js';
 import type { Message } from './messages/reader.js';
 import { definitionOf, HEALTH_FILE, loadSchema, SERVICE_FILES } from './schema.js';
 

@@ -4,10 +4,10 @@
  * both paths use the same row of the endpoint table.
  */
 
-import { protobuf } from '../../libraries/protobuf.js';
+import { protobuf } from '../../adapter/libraries/protobuf.js';
 import type { RunAnswer } from '../../../core/transactions/calls.js';
-import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
-import { bytesIn } from '../../http/waiting-callers.js';
+import { LARGE_VALUE_BYTES } from '../../service/http/large-values.js';
+import { bytesIn } from '../../service/http/waiting-callers.js';
 import type { Point } from '../endpoints/endpoint.js';
 import { gateOf, requestsUnderWay, type ApiBackend, type RouteHint } from '../service/backend.js';
 import { ask, askThen, type Answered, type AnswerReceiver } from '../service/calls/operation.js';

@@ -3,7 +3,7 @@
  * .proto files.
  */
 
-import type { protobuf } from '../../libraries/protobuf.js';
+import type { protobuf } from '../../adapter/libraries/protobuf.js';
 import { present } from '../../../core/machine/assert.js';
 import { BATCH_STREAMS, type Payload } from './batch-payloads.js';
 import { loadSchema } from './schema.js';

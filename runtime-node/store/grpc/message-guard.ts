@@ -9,10 +9,10 @@
 import type { ServerHttp2Stream } from 'node:http2';
 import { constants } from 'node:http2';
 
-import { ServerInterceptingCall, status, type ServerInterceptor } from '../../libraries/grpc.js';
-import type { PortLimits } from '../../http/client-port.js';
-import type { Reservation } from '../../http/parsing.js';
-import type { Transfer } from '../../http/transfers.js';
+import { ServerInterceptingCall, status, type ServerInterceptor } from '../../adapter/libraries/grpc.js';
+import type { PortLimits } from '../../service/http/client-port.js';
+import type { Reservation } from '../../service/http/parsing.js';
+import type { Transfer } from '../../service/http/transfers.js';
 import { RefusedMessage, reservationOf } from './message-size.js';
 
 /** Unread answers below this size are not tracked. */

@@ -1,6 +1,6 @@
 /** Estimates the memory of a gRPC request after decoding, and decodes it only if that memory can be reserved. */
 
-import { protobuf } from '../../libraries/protobuf.js';
+import { protobuf } from '../../adapter/libraries/protobuf.js';
 import {
   ELEMENT_BYTES,
   FREE_BYTES,
@@ -8,7 +8,7 @@ import {
   type NoCapacity,
   type Parsing,
   type Reservation,
-} from '../../http/parsing.js';
+} from '../../service/http/parsing.js';
 
 const LENGTH_DELIMITED = 2;
 /** The smallest encoded size of a nested message: one byte of tag and one of length. */

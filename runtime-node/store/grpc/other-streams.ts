@@ -4,10 +4,10 @@ import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:h
 
 import type { Server } from '@grpc/grpc-js';
 
-import type { HostGate } from '../../http/foreign-pages.js';
-import type { TakeStream } from '../../http/rest-on-http2.js';
-import { status } from '../../libraries/grpc.js';
-import { AccessRefused } from '../../support/refusal.js';
+import type { HostGate } from '../../service/http/foreign-pages.js';
+import type { TakeStream } from '../../service/http/rest-on-http2.js';
+import { status } from '../../adapter/libraries/grpc.js';
+import { AccessRefused } from '../../adapter/support/refusal.js';
 
 export interface OtherStreams {
   readonly takeOther: TakeStream;

@@ -7,10 +7,10 @@
  * any of its requests runs.
  */
 
-import { protobuf } from '../../libraries/protobuf.js';
+import { protobuf } from '../../adapter/libraries/protobuf.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { Operation } from '../../../core/operations/command.js';
-import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
+import { LARGE_VALUE_BYTES } from '../../service/http/large-values.js';
 import { EPHEMERAL, PERSISTENT } from '../service/requests/request.js';
 import { FRAME, FRAME_TAG, ITEM_TAG, REQUEST_ID_TAG, TYPE_TAG } from './frames.js';
 import { HotItem, hotKindsOf } from './hot-items.js';

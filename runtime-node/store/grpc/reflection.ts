@@ -6,13 +6,13 @@
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-import { descriptor, protobuf } from '../../libraries/protobuf.js';
+import { descriptor, protobuf } from '../../adapter/libraries/protobuf.js';
 import {
   status,
   type handleBidiStreamingCall,
   type ServiceDefinition,
   type UntypedServiceImplementation,
-} from '../../libraries/grpc.js';
+} from '../../adapter/libraries/grpc.js';
 import type { Message } from './messages/reader.js';
 import { definitionOf, HEALTH_FILE, loadSchema, protoFolder, SERVICE_FILES } from './schema.js';
 

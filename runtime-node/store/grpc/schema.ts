@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
-import { protobuf } from '../../libraries/protobuf.js';
+import { protobuf } from '../../adapter/libraries/protobuf.js';
 import type { Message } from './messages/reader.js';
 
 /** Each file is loaded separately, because the names of enum values are not unique across them. */

@@ -18,16 +18,16 @@ import {
   type handleUnaryCall,
   type ServerWritableStream,
   type UntypedServiceImplementation,
-} from '../../libraries/grpc.js';
-import type { PortLimits } from '../../http/client-port.js';
-import type { Connections } from '../../http/connections.js';
-import { NEEDS_ADMIN_KEY, type AdminGuard } from '../../security/admin-guard.js';
-import { isAudited } from '../../security/permissions.js';
-import type { Security } from '../../security/security.js';
-import { ADMIN_KEY_HEADER } from '../../support/admin-key.js';
-import { bytesIn } from '../../http/waiting-callers.js';
-import { PROMPT_REFUSAL } from '../../support/prompt-refusal.js';
-import type { Log } from '../../support/log.js';
+} from '../../adapter/libraries/grpc.js';
+import type { PortLimits } from '../../service/http/client-port.js';
+import type { Connections } from '../../service/http/connections.js';
+import { NEEDS_ADMIN_KEY, type AdminGuard } from '../../service/security/admin-guard.js';
+import { isAudited } from '../../service/security/permissions.js';
+import type { Security } from '../../service/security/security.js';
+import { ADMIN_KEY_HEADER } from '../../adapter/support/admin-key.js';
+import { bytesIn } from '../../service/http/waiting-callers.js';
+import { PROMPT_REFUSAL } from '../../adapter/support/prompt-refusal.js';
+import type { Log } from '../../adapter/support/log.js';
 import type { ApiBackend } from '../service/backend.js';
 import { admitRead, doRange } from '../service/calls/range.js';
 import { guardBackend } from '../service/guarded-backend.js';

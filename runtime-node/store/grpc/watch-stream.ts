@@ -14,7 +14,7 @@ import {
 import type { ApiBackend } from '../service/backend.js';
 import { callWatch } from '../service/calls/watch.js';
 import { INT32, type RequestReader } from '../service/request-reader.js';
-import { AccessRefused } from '../../support/refusal.js';
+import { AccessRefused } from '../../adapter/support/refusal.js';
 import type { OpenWatch } from '../watches/service.js';
 import type { BatchStream } from './batch-stream.js';
 import { readMessage, type Message } from './messages/reader.js';

@@ -4,7 +4,7 @@
  * It accepts only the fields of the .proto file, each with its declared wire type. Everything else is left to the decoder.
  */
 
-import { protobuf } from '../../libraries/protobuf.js';
+import { protobuf } from '../../adapter/libraries/protobuf.js';
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { timestampOf, type RequestReader } from '../service/request-reader.js';
 import { tagOf } from './item-kinds.js';

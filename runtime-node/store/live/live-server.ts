@@ -7,18 +7,18 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 
 import type { LiveReport } from '../../../sim/page/live-report.js';
-import { openLimits } from '../../http/client-port.js';
-import { whyForeign } from '../../http/foreign-pages.js';
-import type { ClientLimits } from '../../http/limits.js';
-import { createSharedPort } from '../../http/shared-port.js';
-import { isLoopback } from '../../security/exposure.js';
-import { CHALLENGES } from '../../security/http-guard.js';
-import type { Security } from '../../security/security.js';
-import { formatAddress, type Address } from '../../support/address.js';
-import { listen } from '../../support/listen.js';
-import { SILENT_LOG } from '../../support/log.js';
-import { BadRequest, problemJson } from '../../support/problem.js';
-import { readPage } from '../../http/page-file.js';
+import { openLimits } from '../../service/http/client-port.js';
+import { whyForeign } from '../../service/http/foreign-pages.js';
+import type { ClientLimits } from '../../service/http/limits.js';
+import { createSharedPort } from '../../service/http/shared-port.js';
+import { isLoopback } from '../../service/security/exposure.js';
+import { CHALLENGES } from '../../service/security/http-guard.js';
+import type { Security } from '../../service/security/security.js';
+import { formatAddress, type Address } from '../../adapter/support/address.js';
+import { listen } from '../../adapter/support/listen.js';
+import { SILENT_LOG } from '../../adapter/support/log.js';
+import { BadRequest, problemJson } from '../../adapter/support/problem.js';
+import { readPage } from '../../service/http/page-file.js';
 
 /** Where a node serves its live page. */
 export interface PageOptions {

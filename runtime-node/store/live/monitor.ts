@@ -4,11 +4,11 @@ import { nameIn } from '../../../core/operations/operation-table.js';
 import type { NodeOptions } from '../../../core/settings/options.js';
 import type { TransactionCall } from '../../../core/transactions/calls.js';
 import type { LiveEvent, LiveReport } from '../../../sim/page/live-report.js';
-import type { DiskSpace } from '../../storage/disk-space.js';
+import type { DiskSpace } from '../../adapter/storage/disk-space.js';
 import type { DirectBackend } from '../grpc/direct-path.js';
 import type { NodeHost } from '../node-host.js';
-import type { Log, LogFields } from '../../support/log.js';
-import { packageVersion } from '../../support/version.js';
+import type { Log, LogFields } from '../../adapter/support/log.js';
+import { packageVersion } from '../../adapter/support/version.js';
 import { reportCluster } from './cluster-report.js';
 import { createTraffic } from './traffic.js';
 

@@ -3,14 +3,8 @@
 import type { LiveTable } from '../../../sim/page/live-report.js';
 import { reportPlacement } from '../service/placement-report.js';
 import type { PlacementBackend } from '../service/placement.js';
-import type { PlacementReport } from '../../protocol/placement-report.js';
-import {
-  moveTable,
-  nodeTable,
-  partitionTable,
-  planTable,
-  rangeTable,
-} from '../../protocol/placement-tables.js';
+import type { PlacementReport } from '../protocol/placement-report.js';
+import { moveTable, nodeTable, partitionTable, planTable, rangeTable } from '../protocol/placement-tables.js';
 
 const ASK_EVERY_MS = 900;
 /** A placement report that is older than this is not shown. */

@@ -2,7 +2,7 @@
 
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { Log } from '../../support/log.js';
+import type { Log } from '../../adapter/support/log.js';
 
 /** Returns a function that logs each new difference in a state once. */
 export function createDifferenceLog(log: Log): (state: Pick<NodeState, 'groups'>) => void {

@@ -5,11 +5,11 @@
 
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { Host } from '../../host/host.js';
-import { diskSpaceOf, type DiskSpace } from '../../storage/disk-space.js';
-import type { DiskReading } from '../../host/common-metrics.js';
-import { createDiskForecast } from '../../host/disk-forecast.js';
-import type { Log } from '../../support/log.js';
+import type { Host } from '../../adapter/host/host.js';
+import { diskSpaceOf, type DiskSpace } from '../../adapter/storage/disk-space.js';
+import type { DiskReading } from '../../adapter/host/common-metrics.js';
+import { createDiskForecast } from '../../adapter/host/disk-forecast.js';
+import type { Log } from '../../adapter/support/log.js';
 
 export interface DiskWatch {
   /** The last reading; undefined before the first one, and if the system provides none. */

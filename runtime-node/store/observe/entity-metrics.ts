@@ -3,7 +3,7 @@
 import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { gauge, type MetricFamily, type Sample } from '../../support/exposition.js';
+import { gauge, type MetricFamily, type Sample } from '../../adapter/support/exposition.js';
 import { stuckMessages } from './stuck-messages.js';
 
 const COUNTERS = [

@@ -6,7 +6,7 @@ import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { GroupId, NodeId } from '../../../core/machine/units.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
-import { reportOfHealth, warningsOfHealth, type HealthReport } from '../../host/node-health.js';
+import { reportOfHealth, warningsOfHealth, type HealthReport } from '../../adapter/host/node-health.js';
 
 export function healthReportOf(state: NodeState, node: NodeId): HealthReport {
   return reportOfHealth(state.membership.health, node, nodeOfMember);

@@ -2,7 +2,7 @@
 
 import { HEAP_REMEDY } from '../../../core/actors/full-nodes.js';
 import { hostRequest } from '../../../core/messages/admin.js';
-import type { HeapAdvice, HeapGuard } from '../../host/heap-watch.js';
+import type { HeapAdvice, HeapGuard } from '../../adapter/host/heap-watch.js';
 import type { NodeHost } from '../node-host.js';
 
 export const HEAP_ADVICE: HeapAdvice = {

@@ -7,7 +7,7 @@ import type { Stranger } from '../../../core/actors/identity/state.js';
 import { describeIdentity } from '../../../core/actors/identity/status.js';
 import type { NodeOptions } from '../../../core/settings/options.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { Log } from '../../support/log.js';
+import type { Log } from '../../adapter/support/log.js';
 
 const LOOK_EVERY_MS = 200;
 /** Every start has a short wait, so a wait is logged only after this time. */

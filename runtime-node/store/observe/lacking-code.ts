@@ -5,7 +5,7 @@
 
 import { lackingCode, unhostedTypes, type LackingCode } from '../../../core/actors/entities/lacking.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
-import type { Log } from '../../support/log.js';
+import type { Log } from '../../adapter/support/log.js';
 import type { NodeHost } from '../node-host.js';
 
 const LOOK_EVERY_MS = 1_000;

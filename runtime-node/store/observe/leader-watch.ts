@@ -5,7 +5,7 @@
 
 import { emptyRadixArray, radixFirstDifference, radixGet } from '../../../core/collections/radix-array.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
-import type { Log } from '../../support/log.js';
+import type { Log } from '../../adapter/support/log.js';
 
 const LOOK_EVERY_MS = 200;
 /** The maximum number of partitions that one log line names. */

@@ -12,7 +12,7 @@ import {
 } from '../../../core/placement/roster.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { isMember } from '../../../core/raft/configuration.js';
-import type { Log } from '../../support/log.js';
+import type { Log } from '../../adapter/support/log.js';
 
 const LOOK_EVERY_MS = 200;
 

@@ -7,7 +7,7 @@ import { nodeOfMember } from '../../../core/placement/member-id.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { isHostedBy } from '../../../core/node/status.js';
 import { usageOfNode } from '../../../core/node/threads/shares.js';
-import { gauge, type MetricFamily, type Sample } from '../../support/exposition.js';
+import { gauge, type MetricFamily, type Sample } from '../../adapter/support/exposition.js';
 import type { WorkCounts } from '../node-host.js';
 import { workFamilies } from './work-counts.js';
 

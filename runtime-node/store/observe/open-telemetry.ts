@@ -7,7 +7,7 @@
 
 import type { FastifyInstance } from 'fastify';
 
-import { ServerInterceptingCall, status, type ServerInterceptor } from '../../libraries/grpc.js';
+import { ServerInterceptingCall, status, type ServerInterceptor } from '../../adapter/libraries/grpc.js';
 import {
   BasicTracerProvider,
   BatchSpanProcessor,
@@ -24,12 +24,12 @@ import {
   type Attributes,
   type Span,
   type SpanExporter,
-} from '../../libraries/open-telemetry.js';
-import type { Log } from '../../support/log.js';
-import { saySeldom } from '../../support/rate-limited-log.js';
+} from '../../adapter/libraries/open-telemetry.js';
+import type { Log } from '../../adapter/support/log.js';
+import { saySeldom } from '../../adapter/support/rate-limited-log.js';
 import type { TracingOptions } from './tracing-options.js';
 import type { Tracing } from './tracing.js';
-import { packageVersion } from '../../support/version.js';
+import { packageVersion } from '../../adapter/support/version.js';
 
 type StartSpan = (name: string, attributes: Attributes, carrier: Readonly<Record<string, unknown>>) => Span;
 

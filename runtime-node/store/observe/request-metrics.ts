@@ -10,8 +10,8 @@ import {
   type TransactionAnswer,
   type TransactionCall,
 } from '../../../core/transactions/calls.js';
-import type { MetricFamily } from '../../support/exposition.js';
-import { createHistogram, type Histogram } from '../../support/histogram.js';
+import type { MetricFamily } from '../../adapter/support/exposition.js';
+import { createHistogram, type Histogram } from '../../adapter/support/histogram.js';
 import { createTransactionMetrics } from './transaction-metrics.js';
 
 export interface RequestMetrics {

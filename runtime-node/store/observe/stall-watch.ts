@@ -5,7 +5,7 @@ import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
 import type { MonotonicMs } from '../../../core/machine/units.js';
 import { diskSilenceMs, isDiskStalled } from '../../../core/node/disk-stall.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { Log } from '../../support/log.js';
+import type { Log } from '../../adapter/support/log.js';
 
 interface Watched {
   state(): NodeState;

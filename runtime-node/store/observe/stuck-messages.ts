@@ -4,7 +4,7 @@ import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { pathOfEntity } from '../../../core/operations/entity-command.js';
-import { idOfTimer, outboxItemOf, type StuckAnswer } from '../../protocol/outbox-answers.js';
+import { idOfTimer, outboxItemOf, type StuckAnswer } from '../protocol/outbox-answers.js';
 
 const MAX_SHOWN = 1_000;
 

@@ -6,8 +6,8 @@ import {
   type TransactionAnswer,
   type TransactionCall,
 } from '../../../core/transactions/calls.js';
-import type { MetricFamily } from '../../support/exposition.js';
-import { createHistogram } from '../../support/histogram.js';
+import type { MetricFamily } from '../../adapter/support/exposition.js';
+import { createHistogram } from '../../adapter/support/histogram.js';
 
 export interface TransactionMetrics {
   /** Records the answer to a call. */

@@ -5,8 +5,8 @@
 
 import type { WriteNumber } from '../../../core/machine/units.js';
 import { threadOfAddress } from '../../../core/messages/thread-post.js';
-import type { StoragePort, TransportPort } from '../../host/host.js';
-import { counter, type MetricFamily } from '../../support/exposition.js';
+import type { StoragePort, TransportPort } from '../../adapter/host/host.js';
+import { counter, type MetricFamily } from '../../adapter/support/exposition.js';
 import type { WorkCounts } from '../node-host.js';
 
 /** @param synced is called when the durable position of the log advances. */

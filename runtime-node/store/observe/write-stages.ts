@@ -7,8 +7,8 @@ import { radixGet } from '../../../core/collections/radix-array.js';
 import type { GroupId, LogIndex, WriteNumber } from '../../../core/machine/units.js';
 import type { NodeEffect, NodeMachine } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { MetricFamily } from '../../support/exposition.js';
-import { createHistogram } from '../../support/histogram.js';
+import type { MetricFamily } from '../../adapter/support/exposition.js';
+import { createHistogram } from '../../adapter/support/histogram.js';
 
 export interface WriteStages {
   /** Notes that a request has arrived and waits for the next step of the state machine. */

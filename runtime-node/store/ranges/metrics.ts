@@ -5,7 +5,7 @@ import type { RangeEvent } from '../../../core/actors/ranges/state.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { headOf, partitionsOf, rangesOf } from '../../../core/placement/partition-map.js';
-import { counter, gauge, type MetricFamily, type Sample } from '../../support/exposition.js';
+import { counter, gauge, type MetricFamily, type Sample } from '../../adapter/support/exposition.js';
 import type { RangeService } from './service.js';
 
 /** A node counts these events only while it leads the meta partition, so the sum over all nodes is the cluster's total. */

@@ -16,9 +16,9 @@ import {
   partitionRecords,
   type PartitionMap,
 } from '../../../core/placement/partition-map.js';
-import type { Log } from '../../support/log.js';
+import type { Log } from '../../adapter/support/log.js';
 import { leaderMoveOf, rangeMoveOf, replicaMoveOf } from './moves.js';
-import type { Move, PastMove } from '../../protocol/placement-report.js';
+import type { Move, PastMove } from '../protocol/placement-report.js';
 
 export interface MoveCounts {
   /** The numbers of replicas that the map has added to this node, and removed from it. */

@@ -3,8 +3,8 @@
 import type { PlannedMove } from '../../../core/messages/placement-admin.js';
 import { nameNodes } from '../../../core/placement/roster.js';
 import type { RangeMove } from '../../../core/placement/map-records.js';
-import type { Move } from '../../protocol/placement-report.js';
-import { boundsText, keyText } from '../../protocol/range-words.js';
+import type { Move } from '../protocol/placement-report.js';
+import { boundsText, keyText } from '../protocol/range-words.js';
 
 export function rangeMoveOf({
   kind,

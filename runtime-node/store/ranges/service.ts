@@ -9,9 +9,9 @@ import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { mapIn, type PartitionMap } from '../../../core/placement/partition-map.js';
 import { foundingRoster, memberOfNode, META_GROUP } from '../../../core/placement/roster.js';
 import { DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/settings/options.js';
-import { HostStopped } from '../../host/host.js';
-import { keyText } from '../../protocol/range-words.js';
-import type { Log } from '../../support/log.js';
+import { HostStopped } from '../../adapter/host/host.js';
+import { keyText } from '../protocol/range-words.js';
+import type { Log } from '../../adapter/support/log.js';
 import type { NodeHost } from '../node-host.js';
 import { createMoveWatch, type MoveWatch } from './move-watch.js';
 

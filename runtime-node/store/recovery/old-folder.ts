@@ -11,17 +11,17 @@ import { join, resolve } from 'node:path';
 import { Level } from 'level';
 
 import { damaged, holdsNoData, RecoveryRefused, type Folder } from '../../../core/recovery/survivors.js';
-import { StartRefused } from '../../support/start-refused.js';
-import { FolderDamaged } from '../../storage/damage.js';
-import { checkFormat, readIdentity, type FolderIdentity } from '../../storage/identity.js';
-import { checkDatabase, liveTables } from '../../storage/leveldb-check.js';
-import { rebuildDatabase, usableFiles } from '../../storage/leveldb-rebuild.js';
-import { logFolder, readLogIdentity } from '../../storage/log-folder.js';
-import { openStorage, type Storage } from '../../storage/open.js';
-import { peek } from '../../storage/peek.js';
-import { recordFilesIn, RECORDS_FOLDER } from '../../storage/record-files.js';
-import { IDENTITY_KEY, unsealRecord } from '../../storage/record.js';
-import { codeOf, reasonOf } from '../../storage/trouble.js';
+import { StartRefused } from '../../adapter/support/start-refused.js';
+import { FolderDamaged } from '../../adapter/storage/damage.js';
+import { checkFormat, readIdentity, type FolderIdentity } from '../../adapter/storage/identity.js';
+import { checkDatabase, liveTables } from '../../adapter/storage/leveldb-check.js';
+import { rebuildDatabase, usableFiles } from '../../adapter/storage/leveldb-rebuild.js';
+import { logFolder, readLogIdentity } from '../../adapter/storage/log-folder.js';
+import { openStorage, type Storage } from '../../adapter/storage/open.js';
+import { peek } from '../../adapter/storage/peek.js';
+import { recordFilesIn, RECORDS_FOLDER } from '../../adapter/storage/record-files.js';
+import { IDENTITY_KEY, unsealRecord } from '../../adapter/storage/record.js';
+import { codeOf, reasonOf } from '../../adapter/storage/trouble.js';
 import type { RecordLayout } from '../backups/new-cluster.js';
 
 /** A folder whose database was rebuilt without its manifest. */

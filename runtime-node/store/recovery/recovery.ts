@@ -15,7 +15,7 @@ import {
 } from '../../../core/recovery/plan.js';
 import { readReference, type Reading } from '../../../core/recovery/replay.js';
 import { RecoveryRefused } from '../../../core/recovery/survivors.js';
-import { REPLICATED } from '../../machines/cluster-name.js';
+import { REPLICATED } from '../../service/machines/cluster-name.js';
 import { STORE_LAYOUT, verifyState, writeNewCluster } from '../backups/new-cluster.js';
 import { openOldFolder, type LayoutOf, type OldFolder, type RebuiltFolder } from './old-folder.js';
 

@@ -6,7 +6,7 @@ import type { MessageInDoubt } from '../../../core/recovery/entity-messages.js';
 import type { PartitionReport, RecoveryReport } from '../../../core/recovery/plan.js';
 import type { DamagedRange } from '../../../core/recovery/ranges.js';
 import type { Part, TransactionFate } from '../../../core/recovery/transactions.js';
-import { table } from '../../support/table.js';
+import { table } from '../../adapter/support/table.js';
 import type { RebuiltFolder } from './old-folder.js';
 
 /** The maximum number of items shown of each list; the JSON report has all. */

@@ -9,7 +9,7 @@ import {
   type Refounding,
   type ReplicaAt,
 } from '../../../core/replicated/refounding.js';
-import { fullClusterName, REPLICATED } from '../../machines/cluster-name.js';
+import { fullClusterName, REPLICATED } from '../../service/machines/cluster-name.js';
 import { writeFolders, type NewCluster, type RecordLayout } from '../backups/new-cluster.js';
 import { cancelled } from '../backups/store.js';
 

@@ -2,14 +2,14 @@
 
 import type { Added } from '../../../core/machine/added.js';
 import type { Replicated } from '../../../sim/replicated/definition.js';
-import { invalidOption } from '../../client/common/call-options.js';
-import { WavetankError } from '../../client/common/error.js';
-import type { ReplicatedClient } from '../../client/machines/replicated-client.js';
-import type { MachineServerOptions } from '../../machines/server.js';
-import { startOwnNode, type Leadership } from '../../machines/start-replicated.js';
+import { invalidOption } from '../../service/client/call-options.js';
+import { WavetankError } from '../../service/client/error.js';
+import type { ReplicatedClient } from '../../service/machine-clients/replicated-client.js';
+import type { MachineServerOptions } from '../../service/machines/server.js';
+import { startOwnNode, type Leadership } from '../../service/machines/start-replicated.js';
 import { problemWithOptions } from '../../../core/machine/known-options.js';
-import { reasonOf } from '../../support/reason.js';
-import { StartRefused } from '../../support/start-refused.js';
+import { reasonOf } from '../../adapter/support/reason.js';
+import { StartRefused } from '../../adapter/support/start-refused.js';
 import { NUMBER } from '../../../core/machine/value-checks.js';
 import { BACKUPS, type BackupOptions } from '../backups/options.js';
 import type { BackupJobs } from '../backups/service.js';

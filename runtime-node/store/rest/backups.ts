@@ -4,11 +4,11 @@ import type { FastifyRequest, RouteHandlerMethod } from 'fastify';
 
 import { BackupError, type BackupOutcome } from '../../../core/backup/outcome.js';
 import { readBody } from './fields.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import type { RequestReader } from '../service/request-reader.js';
 import { problemWithId } from '../service/requests/backup.js';
 import type { BackupBackend } from '../service/calls/backup.js';
-import { sendJson } from '../../http/send.js';
+import { sendJson } from '../../service/http/send.js';
 
 export const BACKUP_STATUSES: Readonly<Record<BackupOutcome, number>> = {
   NotConfigured: 503,

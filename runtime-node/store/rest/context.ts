@@ -3,12 +3,12 @@
 import type { FastifyInstance, FastifyRequest, RouteHandlerMethod } from 'fastify';
 
 import type { AnyEntity } from '../../../core/machine/entity.js';
-import type { Bodies } from '../../http/body.js';
-import type { Json } from '../../http/json-pieces.js';
-import type { Send } from '../../http/send.js';
-import type { Transfers } from '../../http/transfers.js';
-import type { AccessContext } from '../../security/access-routes.js';
-import type { Log } from '../../support/log.js';
+import type { Bodies } from '../../service/http/body.js';
+import type { Json } from '../../service/http/json-pieces.js';
+import type { Send } from '../../service/http/send.js';
+import type { Transfers } from '../../service/http/transfers.js';
+import type { AccessContext } from '../../service/security/access-routes.js';
+import type { Log } from '../../adapter/support/log.js';
 import type { ApiBackend } from '../service/backend.js';
 import type { IsWanted } from '../service/calls/batch.js';
 import type { RequestReader } from '../service/request-reader.js';

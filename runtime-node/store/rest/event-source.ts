@@ -3,9 +3,9 @@
 import { wallMs, type NodeId } from '../../../core/machine/units.js';
 import type { WatchCursor } from '../../../core/watches/cursor.js';
 import type { WatchFrame } from '../../../core/watches/frames.js';
-import { timestampJson } from '../../client/rest-fields.js';
+import { timestampJson } from '../client/rest-fields.js';
 import type { OpenWatch } from '../watches/service.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 
 /** The resume position in one partition. */
 interface Position {

@@ -5,9 +5,9 @@
  */
 
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { NO_LARGE_STRINGS, type LargeStrings } from '../../http/large-strings.js';
-import { ownValue } from '../../http/large-values.js';
-import { BadRequest } from '../../support/problem.js';
+import { NO_LARGE_STRINGS, type LargeStrings } from '../../service/http/large-strings.js';
+import { ownValue } from '../../service/http/large-values.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import { timestampOf, type IntegerRange, type RequestReader } from '../service/request-reader.js';
 import type { CheckFields } from './unknown-fields.js';
 

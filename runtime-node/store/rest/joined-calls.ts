@@ -6,15 +6,15 @@
 
 import type { FastifyRequest } from 'fastify';
 
-import { AVOID_HEADER } from '../../support/avoid-header.js';
-import { sendLines } from '../../http/answer-lines.js';
-import { problemOf, WANTS_JSON } from '../../http/errors.js';
-import type { Json } from '../../http/json-pieces.js';
-import { NO_LARGE_STRINGS } from '../../http/large-strings.js';
-import { noCapacityJson } from '../../http/send.js';
-import { MAX_JOINED_BYTES, MAX_JOINED_CALLS } from '../../protocol/joined-calls.js';
-import type { RouteTable } from '../../security/routes.js';
-import { BadRequest } from '../../support/problem.js';
+import { AVOID_HEADER } from '../../adapter/support/avoid-header.js';
+import { sendLines } from '../../service/http/answer-lines.js';
+import { problemOf, WANTS_JSON } from '../../service/http/errors.js';
+import type { Json } from '../../service/http/json-pieces.js';
+import { NO_LARGE_STRINGS } from '../../service/http/large-strings.js';
+import { noCapacityJson } from '../../service/http/send.js';
+import { MAX_JOINED_BYTES, MAX_JOINED_CALLS } from '../protocol/joined-calls.js';
+import type { RouteTable } from '../../service/security/routes.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import { limitsOf, type ApiBackend } from '../service/backend.js';
 import { joinJson } from './answers/parts.js';
 import type { JsonCall, RestContext, RestHandler } from './context.js';

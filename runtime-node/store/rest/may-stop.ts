@@ -1,7 +1,7 @@
 /** `GET /v1/cluster/may-stop`: whether every partition keeps its quorum without this node. */
 
-import { mayStopHandler } from '../../http/may-stop.js';
-import type { MayStopAnswer } from '../../support/member-answers.js';
+import { mayStopHandler } from '../../service/http/may-stop.js';
+import type { MayStopAnswer } from '../../adapter/support/member-answers.js';
 import { askAdmin } from '../service/admin-request.js';
 import type { ClusterBackend } from '../service/cluster-backend.js';
 import type { RestHandler } from './context.js';

@@ -4,11 +4,11 @@ import type { FastifyRequest } from 'fastify';
 
 import type { GroupId, NodeId } from '../../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand } from '../../../core/messages/admin.js';
-import { sendJson } from '../../http/send.js';
-import { upgradeReport } from '../../protocol/upgrade-report.js';
+import { sendJson } from '../../service/http/send.js';
+import { upgradeReport } from '../protocol/upgrade-report.js';
 import { askAdmin } from '../service/admin-request.js';
 import { describeAnswer, describeReport, statusOf } from '../service/cluster.js';
-import { bodyOf, readChange, readId } from '../../http/admin-body.js';
+import { bodyOf, readChange, readId } from '../../service/http/admin-body.js';
 import type { RestHandler } from './context.js';
 
 export const listRoute: RestHandler = route(() => ({ type: 'ListMembers' }), describeReport);

@@ -10,8 +10,8 @@ import type { ApiBackend } from '../service/backend.js';
 import { describeMembership } from '../service/cluster.js';
 import { metricRows } from './metric-rows.js';
 import type { RestHandler } from './context.js';
-import { sendJson } from '../../http/send.js';
-import { METRICS_TYPE } from '../../support/exposition.js';
+import { sendJson } from '../../service/http/send.js';
+import { METRICS_TYPE } from '../../adapter/support/exposition.js';
 
 const REFRESH_SECONDS = 5;
 const MAX_ROWS = 2_000;

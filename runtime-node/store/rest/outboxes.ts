@@ -3,17 +3,17 @@
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { entityKey, plainEnvelope } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
-import { sendJson } from '../../http/send.js';
-import type { ChangeAnswer } from '../../support/member-answers.js';
-import { idOfTimer, type StuckAnswer } from '../../protocol/outbox-answers.js';
-import { answerOf, refusedAnswer } from '../../protocol/retention-answers.js';
-import { BadRequest } from '../../support/problem.js';
+import { sendJson } from '../../service/http/send.js';
+import type { ChangeAnswer } from '../../adapter/support/member-answers.js';
+import { idOfTimer, type StuckAnswer } from '../protocol/outbox-answers.js';
+import { answerOf, refusedAnswer } from '../protocol/retention-answers.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import { stuckMessages } from '../observe/stuck-messages.js';
 import type { ApiBackend } from '../service/backend.js';
 import { statusOf } from '../service/cluster.js';
 import { textsIn } from '../service/entity-queries.js';
 import { withRows } from '../service/entity-rows.js';
-import { bodyOf } from '../../http/admin-body.js';
+import { bodyOf } from '../../service/http/admin-body.js';
 import type { RestHandler } from './context.js';
 
 export const stuckRoute: RestHandler =

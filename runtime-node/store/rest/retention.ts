@@ -5,19 +5,19 @@ import type { FastifyRequest } from 'fastify';
 import { entityNamed, type AnyEntity } from '../../../core/machine/entity.js';
 import { entityKey, isEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
 import { RESERVED_KEY_PREFIX } from '../../../core/operations/key-value-command.js';
-import { HostStopped } from '../../host/host.js';
-import { addressIn } from '../../protocol/entity-views.js';
-import type { ChangeAnswer } from '../../support/member-answers.js';
-import { answerOf } from '../../protocol/retention-answers.js';
-import { BadRequest } from '../../support/problem.js';
+import { HostStopped } from '../../adapter/host/host.js';
+import { addressIn } from '../protocol/entity-views.js';
+import type { ChangeAnswer } from '../../adapter/support/member-answers.js';
+import { answerOf } from '../protocol/retention-answers.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import { compactNode } from '../retention/compact.js';
 import { eraseFromWatches, eraseKey } from '../retention/erase.js';
 import type { RetentionNode } from '../retention/node.js';
 import { changePolicy, listPolicies } from '../retention/policies.js';
 import { statusOf } from '../service/cluster.js';
-import { bodyOf, readId } from '../../http/admin-body.js';
+import { bodyOf, readId } from '../../service/http/admin-body.js';
 import type { RestHandler } from './context.js';
-import { sendJson } from '../../http/send.js';
+import { sendJson } from '../../service/http/send.js';
 
 const MAX_PREFIX_LENGTH = 1_024;
 

@@ -9,16 +9,16 @@
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 
 import { writeValue } from '../../../core/data/tagged-json.js';
-import { HostStopped } from '../../host/host.js';
-import { problemOf } from '../../http/errors.js';
-import type { Transfer, Transfers } from '../../http/transfers.js';
-import { KEEP_ALIVE_MS, MAX_SUBSCRIPTIONS, type StreamItem } from '../../protocol/subscription-stream.js';
-import { BadRequest } from '../../support/problem.js';
-import { refusalBy } from '../../support/refusal.js';
+import { HostStopped } from '../../adapter/host/host.js';
+import { problemOf } from '../../service/http/errors.js';
+import type { Transfer, Transfers } from '../../service/http/transfers.js';
+import { KEEP_ALIVE_MS, MAX_SUBSCRIPTIONS, type StreamItem } from '../protocol/subscription-stream.js';
+import { BadRequest } from '../../adapter/support/problem.js';
+import { refusalBy } from '../../adapter/support/refusal.js';
 import { awaitChange, isNews, readPage, type Subscription } from '../service/entity-events.js';
 import type { EntityNode } from '../service/entity-node.js';
 import type { IntegerRange, RequestReader } from '../service/request-reader.js';
-import { jsonOf } from '../../http/admin-body.js';
+import { jsonOf } from '../../service/http/admin-body.js';
 import type { RestHandler } from './context.js';
 import { entityNodeOf } from './entities.js';
 import { readBody } from './fields.js';

@@ -4,7 +4,7 @@
  */
 
 import { isNearly } from '../../../core/machine/spelling.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import { ROUTE_FIELDS, type FieldNames } from './route-fields.generated.js';
 
 /** @throws BadRequest */

@@ -5,15 +5,15 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 
 import { bytesOfChange } from '../../../core/watches/change.js';
 import { isTerminal, type WatchFrame } from '../../../core/watches/frames.js';
-import { paced } from '../../http/pacer.js';
-import { holdShared } from '../../http/shared-bytes.js';
-import type { Transfer, Transfers } from '../../http/transfers.js';
+import { paced } from '../../service/http/pacer.js';
+import { holdShared } from '../../service/http/shared-bytes.js';
+import type { Transfer, Transfers } from '../../service/http/transfers.js';
 import { eventPieces, frameEvent, hasLargeValue } from './answers/watch.js';
 import { callWatch } from '../service/calls/watch.js';
 import { bodyOfQuery, numbered, positionsIn, type NumberedWatch, type Positions } from './event-source.js';
 import { readBody } from './fields.js';
 import type { RequestReader } from '../service/request-reader.js';
-import { jsonOf } from '../../http/admin-body.js';
+import { jsonOf } from '../../service/http/admin-body.js';
 import type { RestContext, RestHandler } from './context.js';
 
 /** After this much silence, an empty comment line is sent, so that clients can tell an idle watch from a dead node. */

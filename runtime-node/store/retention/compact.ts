@@ -18,9 +18,9 @@ import {
   stillCheckpointing,
 } from '../../../core/node/compaction.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { HostStopped } from '../../host/host.js';
-import { answerOf, type CompactAnswer } from '../../protocol/retention-answers.js';
-import { reasonOf } from '../../storage/trouble.js';
+import { HostStopped } from '../../adapter/host/host.js';
+import { answerOf, type CompactAnswer } from '../protocol/retention-answers.js';
+import { reasonOf } from '../../adapter/storage/trouble.js';
 import { otherCopies } from './copies.js';
 import { dropMovedRanges } from './moved-ranges.js';
 import type { RetentionNode } from './node.js';

@@ -9,9 +9,9 @@ import { radixGet } from '../../../core/collections/radix-array.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { META_GROUP, nameNodes, ROSTER_KEY } from '../../../core/placement/roster.js';
 import { decodeRoster } from '../../../core/wire/records/roster.js';
-import { parseFileName } from '../../recorder/files.js';
-import { isSetAside } from '../../storage/set-aside.js';
-import { reasonOf } from '../../storage/trouble.js';
+import { parseFileName } from '../../adapter/recorder/files.js';
+import { isSetAside } from '../../adapter/storage/set-aside.js';
+import { reasonOf } from '../../adapter/storage/trouble.js';
 import type { RetentionNode } from './node.js';
 
 /** A backup store that does not answer within this time is reported without listing its contents. */

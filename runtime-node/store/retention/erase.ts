@@ -16,8 +16,8 @@ import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key
 import { refusal } from '../../../core/operations/operation.js';
 import { NO_ENTRY } from '../../../core/partition/dead/erase.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
-import { addressIn } from '../../protocol/entity-views.js';
-import { answerOf, refusedAnswer, type EraseAnswer } from '../../protocol/retention-answers.js';
+import { addressIn } from '../protocol/entity-views.js';
+import { answerOf, refusedAnswer, type EraseAnswer } from '../protocol/retention-answers.js';
 import { otherCopies } from './copies.js';
 import { ask, type RetentionNode } from './node.js';
 import { failure } from './policies.js';

@@ -13,13 +13,13 @@ import {
 } from '../../../core/partition/mvcc/policies.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { withDefaultTuning } from '../../../core/settings/options.js';
-import type { ChangeAnswer } from '../../support/member-answers.js';
+import type { ChangeAnswer } from '../../adapter/support/member-answers.js';
 import {
   answerOf,
   describePrefix,
   refusedAnswer,
   type PoliciesAnswer,
-} from '../../protocol/retention-answers.js';
+} from '../protocol/retention-answers.js';
 import { ask, type RetentionNode } from './node.js';
 
 const MAX_ATTEMPTS = 10;

@@ -8,7 +8,7 @@ import { groupId, type GroupId } from '../../../core/machine/units.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { TransactionId } from '../../../core/operations/transaction-command.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
-import { HostStopped } from '../../host/host.js';
+import { HostStopped } from '../../adapter/host/host.js';
 import { ask, type RetentionNode } from './node.js';
 
 export interface Compaction {

@@ -1,7 +1,7 @@
 /** Sends administrative commands to a node. */
 
 import type { AdminAnswer, AdminCommand } from '../../../core/messages/admin.js';
-import { HostStopped } from '../../host/host.js';
+import { HostStopped } from '../../adapter/host/host.js';
 import type { ClusterBackend } from './cluster-backend.js';
 
 /** Sends an administrative command. If the node stops meanwhile, the outcome is `Unknown` and no error is thrown. */

@@ -1,9 +1,9 @@
 /** The identity behind a request for entities: from the request's credentials, or as an embedding program has named it. */
 
 import type { Caller } from '../../../core/machine/caller.js';
-import type { Caller as Admitted } from '../../security/gate.js';
-import { allows } from '../../security/permissions.js';
-import { AccessRefused } from '../../support/refusal.js';
+import type { Caller as Admitted } from '../../service/security/gate.js';
+import { allows } from '../../service/security/permissions.js';
+import { AccessRefused } from '../../adapter/support/refusal.js';
 
 export interface Asker {
   /**

@@ -13,7 +13,7 @@ import {
   UNTRUSTED,
   type Enter,
 } from '../../../core/machine/supervision.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 
 export interface Authorizer {
   readonly entities: HostedEntities['types'];

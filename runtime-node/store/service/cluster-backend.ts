@@ -1,7 +1,7 @@
 /** The node's interface for requests about the cluster. */
 
 import type { AdminAnswer, AdminCommand } from '../../../core/messages/admin.js';
-import type { HealthStatus, ServerStatus } from '../../protocol/server-status.js';
+import type { HealthStatus, ServerStatus } from '../protocol/server-status.js';
 import type { RangeService } from '../ranges/service.js';
 
 export interface ClusterBackend {

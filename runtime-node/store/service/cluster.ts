@@ -7,12 +7,12 @@ import {
   type ChangeAnswer,
   type MemberAnswer,
   type MembersAnswer,
-} from '../../support/member-answers.js';
-import type { LocalRole } from '../../protocol/server-status.js';
+} from '../../adapter/support/member-answers.js';
+import type { LocalRole } from '../protocol/server-status.js';
 import { askAdmin } from './admin-request.js';
 import type { ClusterBackend } from './cluster-backend.js';
 import { INT32, type RequestReader } from './request-reader.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 
 /** The answer of `/v1/cluster/membership`. */
 export interface Membership {

@@ -24,7 +24,7 @@ import {
 } from '../../../core/operations/key-value-command.js';
 import { refusal, refusalOf } from '../../../core/operations/operation.js';
 import { encodeEntityRecord } from '../../../core/wire/records/entity-record.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import type { Asker } from './asker.js';
 import type { Authorizer } from './authorizer.js';
 import { createEntityReads, recordIn, type EntityReads, type Request } from './entity-reads.js';

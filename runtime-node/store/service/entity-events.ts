@@ -6,7 +6,7 @@ import type { EventPage } from '../../../core/entities/event-page.js';
 import { pageAfter, withEvents } from '../../../core/feed/entity-events.js';
 import { entityKey } from '../../../core/operations/entity-command.js';
 import { RECORD_BYTES } from '../../../core/watches/change.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import type { AwaitedChange } from '../watches/entity-changes.js';
 import { hostedEntity, type EntityNode } from './entity-node.js';
 import { createEntityReads } from './entity-reads.js';

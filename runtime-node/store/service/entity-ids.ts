@@ -7,8 +7,8 @@ import { groupId } from '../../../core/machine/units.js';
 import { entityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
 import type { PageOutcome } from '../../../core/operations/key-value-command.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
-import type { IdPage } from '../../protocol/entity-pages.js';
-import { BadRequest } from '../../support/problem.js';
+import type { IdPage } from '../protocol/entity-pages.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import { refuseUnanswered, type Request } from './entity-reads.js';
 
 const PAGE_ITEMS = 1_000;

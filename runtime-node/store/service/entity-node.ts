@@ -1,7 +1,7 @@
 /** The node's interface for one caller's queries about entities. */
 
 import { entityNamed, type AnyEntity, type Entity } from '../../../core/machine/entity.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import type { EntityChanges } from '../watches/entity-changes.js';
 import type { FanOut } from '../watches/fan-out.js';
 import type { EntityAccess } from './entity-access.js';

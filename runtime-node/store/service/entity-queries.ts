@@ -1,7 +1,7 @@
 /** Subscriptions and lists of entities, from their parameters to their JSON. REST and the embedded node share this. */
 
 import { writeValue } from '../../../core/data/tagged-json.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import { awaitPage } from './entity-events.js';
 import { readIds } from './entity-ids.js';
 import { hostedEntity, type EntityNode } from './entity-node.js';

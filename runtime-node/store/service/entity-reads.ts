@@ -9,7 +9,7 @@ import {
   type KeyValueOutcome,
 } from '../../../core/operations/key-value-command.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 
 export type Request = (call: ClientCall, isWanted?: () => boolean) => Promise<ClientAnswer>;
 

@@ -14,9 +14,9 @@ import { entityAccess, type EntityAccess } from './entity-access.js';
 import { operationIn } from './requests/request.js';
 import type { ParsedRow } from './requests/batch.js';
 import type { WatchService } from '../watches/service.js';
-import type { Caller } from '../../security/gate.js';
+import type { Caller } from '../../service/security/gate.js';
 import { checkCall, checkOperation, checkWatch } from './operation-needs.js';
-import { refusalBy } from '../../support/refusal.js';
+import { refusalBy } from '../../adapter/support/refusal.js';
 
 export type GuardedBackend = ApiBackend & { readonly direct: undefined; readonly caller: Caller };
 

@@ -11,8 +11,8 @@ import { bucketNamed } from '../../../core/keys/partition-of-key.js';
 import type { SessionOperation, TransactionCall } from '../../../core/transactions/calls.js';
 import { coordinatorKeyOfUser } from '../../../core/transactions/owner.js';
 import type { WatchScope } from '../../../core/watches/frames.js';
-import type { Caller } from '../../security/gate.js';
-import { allows, type Action } from '../../security/permissions.js';
+import type { Caller } from '../../service/security/gate.js';
+import { allows, type Action } from '../../service/security/permissions.js';
 import { needsOfScript } from './script-needs.js';
 import { isKeyRead, isKeyWrite, nameIn, factsOf } from '../../../core/operations/operation-table.js';
 

@@ -11,12 +11,7 @@ import type {
 } from '../../../core/messages/placement-admin.js';
 import { headOf } from '../../../core/placement/partition-map.js';
 import { plannedMoveOf, rangeMoveOf, replicaMoveOf } from '../ranges/moves.js';
-import type {
-  Move,
-  PlacementReport,
-  ReportedNode,
-  ReportedPartition,
-} from '../../protocol/placement-report.js';
+import type { Move, PlacementReport, ReportedNode, ReportedPartition } from '../protocol/placement-report.js';
 import { mapOf } from '../ranges/service.js';
 import { askAdmin } from './admin-request.js';
 import { REPLICA_ROLES, stateOf, type PlacementBackend } from './placement.js';

@@ -15,8 +15,8 @@ import type {
   PartitionState,
   Placement,
   ReplicaRole,
-} from '../../protocol/range-answers.js';
-import type { HealthStatus, ServerStatus } from '../../protocol/server-status.js';
+} from '../protocol/range-answers.js';
+import type { HealthStatus, ServerStatus } from '../protocol/server-status.js';
 import { mapOf } from '../ranges/service.js';
 import { askAdmin } from './admin-request.js';
 import type { ClusterBackend } from './cluster-backend.js';

@@ -17,8 +17,8 @@ import type {
   RegisterAnswer,
   SplitAnswer,
   UnregisterAnswer,
-} from '../../protocol/range-answers.js';
-import type { Caller } from '../../security/gate.js';
+} from '../protocol/range-answers.js';
+import type { Caller } from '../../service/security/gate.js';
 import { mapOf } from '../ranges/service.js';
 import type { PlacementBackend } from './placement.js';
 import type { RequestReader } from './request-reader.js';

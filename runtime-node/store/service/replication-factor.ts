@@ -2,7 +2,7 @@
 
 import type { GroupId } from '../../../core/machine/units.js';
 import { mapVersion, partitionsOf } from '../../../core/placement/partition-map.js';
-import type { ReplicationFactorAnswer } from '../../protocol/range-answers.js';
+import type { ReplicationFactorAnswer } from '../protocol/range-answers.js';
 import { mapOf } from '../ranges/service.js';
 import { askAdmin } from './admin-request.js';
 import { placementGeneration, type PlacementBackend } from './placement.js';

@@ -8,7 +8,7 @@
 import type { Operation } from '../../../core/operations/command.js';
 import type { LockNeed } from '../../../core/operations/transaction-command.js';
 import type { TransactionCall } from '../../../core/transactions/calls.js';
-import type { ClientLimitName, ClientLimits } from '../../http/limits.js';
+import type { ClientLimitName, ClientLimits } from '../../service/http/limits.js';
 
 /** Why the operation is refused; undefined if it is within the limits. */
 export function excessOfOperation(limits: ClientLimits, operation: Operation): string | undefined {

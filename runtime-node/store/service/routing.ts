@@ -5,7 +5,7 @@ import { SEQUENCE_KEY_PREFIX } from '../../../core/operations/sequence-command.j
 import { mapVersion, partitionsOf } from '../../../core/placement/partition-map.js';
 import { FIRST_PARTITION } from '../../../core/keys/partition-of-key.js';
 import { xxHash32 } from '../../../core/keys/xxhash32.js';
-import type { RangeDescriptor, RoutingMode } from '../../protocol/range-answers.js';
+import type { RangeDescriptor, RoutingMode } from '../protocol/range-answers.js';
 import { mapOf } from '../ranges/service.js';
 import type { ApiBackend } from './backend.js';
 import { keySpacesFor } from './ranges.js';

@@ -11,10 +11,10 @@ import type { KeyValueOutcome, PageOutcome } from '../../../core/operations/key-
 import { needsRows } from '../../../core/wire/records/entity-rows.js';
 import { nameOfRun, type Run } from '../../../core/workflows/run-state.js';
 import { readSteps, summaryOfRun, type RunStep } from '../../../core/workflows/run-view.js';
-import { outboxItemOf } from '../../protocol/outbox-answers.js';
-import type { RunAnswer } from '../../protocol/run-handle.js';
-import { MAX_STEPS, RUN_STATUSES, type RunPage } from '../../protocol/run-views.js';
-import { BadRequest } from '../../support/problem.js';
+import { outboxItemOf } from '../protocol/outbox-answers.js';
+import type { RunAnswer } from '../protocol/run-handle.js';
+import { MAX_STEPS, RUN_STATUSES, type RunPage } from '../protocol/run-views.js';
+import { BadRequest } from '../../adapter/support/problem.js';
 import { hostedEntity, type EntityNode } from './entity-node.js';
 import { textsIn } from './entity-queries.js';
 import { recordIn, refuseUnanswered } from './entity-reads.js';

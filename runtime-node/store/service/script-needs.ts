@@ -10,7 +10,7 @@ import { emptyPlanCache, findPlan } from '../../../core/script/plan-cache.js';
 import type { StoreStatement } from '../../../core/script/syntax.js';
 import { textOfBytes } from '../../../core/script/text.js';
 import type { RunScript } from '../../../core/transactions/calls.js';
-import type { Action } from '../../security/permissions.js';
+import type { Action } from '../../service/security/permissions.js';
 
 export type Need = readonly [action: Action, name: string];
 

@@ -2,8 +2,8 @@
 
 import { keySpaceOf } from '../../../core/keys/partition-of-key.js';
 import { endOfPrefix } from '../../../core/replicated/key-ranges.js';
-import type { KeySpaceRanges, RangeDescriptor } from '../../protocol/range-answers.js';
-import type { Action, Grants } from '../../security/permissions.js';
+import type { KeySpaceRanges, RangeDescriptor } from '../protocol/range-answers.js';
+import type { Action, Grants } from '../../service/security/permissions.js';
 
 const ON_KEYS: readonly Action[] = ['keys:read', 'keys:write', 'keys:watch'];
 /** These permissions are for placing and splitting ranges, so they show all of them. */

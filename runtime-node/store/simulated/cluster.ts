@@ -3,8 +3,8 @@
 import { extname, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { monitorNodes } from '../../../sim/store/processes/node-monitor.js';
-import { codeAt, type Code } from '../../simulator/programs/loader/code.js';
-import { programOf, type Program, type ProgramOptions } from '../../simulator/programs/program.js';
+import { codeAt, type Code } from '../../tester/programs/loader/code.js';
+import { programOf, type Program, type ProgramOptions } from '../../tester/programs/program.js';
 
 const MAX_NODES = 9;
 const HERE = fileURLToPath(import.meta.url);
@@ -50,6 +50,6 @@ export function nodePrograms(
  * copy, which is not evaluated again at every start.
  */
 export function ownCode(name: string): Code {
-  const shared = [join(ROOT, 'core', sep), join(ROOT, 'runtime-node/host/digests.js')];
+  const shared = [join(ROOT, 'core', sep), join(ROOT, 'runtime-node/adapter/host/digests.js')];
   return codeAt(join(HERE, '..', name + extname(HERE)), { shared });
 }

@@ -6,8 +6,8 @@
 
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Database, DatabaseBatch, DatabaseEngine, KeyRange } from '../../storage/database.js';
-import { syncFolder } from '../../storage/files.js';
+import type { Database, DatabaseBatch, DatabaseEngine, KeyRange } from '../../adapter/storage/database.js';
+import { syncFolder } from '../../adapter/storage/files.js';
 
 /** A key and its value in Base64; `null` removes the key. */
 type Change = readonly [string, string | null];

@@ -5,9 +5,9 @@
 
 import type { NodeProbe } from '../../../sim/store/processes/node-monitor.js';
 import { WALLET } from '../../../sim/store/processes/wallet.js';
-import { probe } from '../../facts/facts.js';
-import type { Log } from '../../support/log.js';
-import { reasonOf } from '../../support/reason.js';
+import { probe } from '../../tester/facts.js';
+import type { Log } from '../../adapter/support/log.js';
+import { reasonOf } from '../../adapter/support/reason.js';
 import type { Platform, ServerOptions } from '../server-options.js';
 import { startServer } from '../server.js';
 import { JOURNAL_DATABASE } from './journal-database.js';

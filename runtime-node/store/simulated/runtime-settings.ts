@@ -4,7 +4,7 @@ import type { Tunable } from '../../../core/machine/tunable.js';
 import { DEFAULT_LIMITS, type InternalLimits } from '../../../core/settings/internal-limits.js';
 import { checkNodeOptions, DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
 import { nodeId } from '../../../core/machine/units.js';
-import type { Environment } from '../../../sim/processes/protocol.js';
+import type { Environment } from '../../../sim/tester/processes/protocol.js';
 import {
   isSetting,
   LIMIT_NAMES,
@@ -16,7 +16,7 @@ import {
   CLIENT_LIMITS,
   type ClientLimitName,
   type ClientLimits,
-} from '../../http/limits.js';
+} from '../../service/http/limits.js';
 
 /** The options of a simulated node that users of `cluster` cannot set. */
 export interface OwnOptions {

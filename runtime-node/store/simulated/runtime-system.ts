@@ -3,14 +3,14 @@
  * host, transport and log files.
  */
 
-import type { ProcessSystem } from '../../../sim/processes/system.js';
+import type { ProcessSystem } from '../../../sim/tester/processes/system.js';
 import type { AnyHintedSystem } from '../../../sim/system/system.js';
 import { judgeClients, PACE_MS, watchClients } from '../../../sim/store/processes/client-checks.js';
 import { WRITE_ROUTES } from '../../../sim/store/processes/late-writes.js';
 import { ofDefaultLength } from '../../../sim/store/processes/run-length.js';
-import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
-import { defineProcesses } from '../../simulator/programs/define.js';
-import { programOf } from '../../simulator/programs/program.js';
+import { RUNTIME_SYSTEM } from '../../service/modules/trace-source.js';
+import { defineProcesses } from '../../tester/programs/define.js';
+import { programOf } from '../../tester/programs/program.js';
 import { nodePrograms, ownCode } from './cluster.js';
 import { drawSettings } from './runtime-settings.js';
 

@@ -4,7 +4,7 @@
  */
 
 import { LARGE_BYTES, Op, type Frame } from './channel-format.js';
-import { collectYoungGeneration } from '../../support/garbage-collection.js';
+import { collectYoungGeneration } from '../../adapter/support/garbage-collection.js';
 
 /** The copied objects are in arrays of this length, because growing one array of millions would block the thread. */
 const CHUNK_BITS = 13;

@@ -5,7 +5,7 @@
 
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ClientCall } from '../../../core/operations/command.js';
-import { takeBuffer } from '../../http/large-values.js';
+import { takeBuffer } from '../../service/http/large-values.js';
 import type { RawItem } from '../grpc/raw-items.js';
 import { writeVarint } from '../grpc/varint.js';
 import { buffersToGive, DECODED, type DirectLink, type DirectRequests } from './direct-link.js';

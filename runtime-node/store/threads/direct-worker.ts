@@ -1,14 +1,14 @@
 /** A worker's side of direct requests: it decodes and checks them, asks its machine, and encodes the answers. */
 
-import { protobuf } from '../../libraries/protobuf.js';
+import { protobuf } from '../../adapter/libraries/protobuf.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
-import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
+import { LARGE_VALUE_BYTES } from '../../service/http/large-values.js';
 import { itemKinds, type ItemKind } from '../grpc/item-kinds.js';
 import { readMessage, type Message } from '../grpc/messages/reader.js';
-import { HostStopped } from '../../host/host.js';
+import { HostStopped } from '../../adapter/host/host.js';
 import { excessOfOperation } from '../service/request-limits.js';
-import { DEFAULT_CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';
+import { DEFAULT_CLIENT_LIMITS, type ClientLimits } from '../../service/http/limits.js';
 import {
   buffersToGive,
   DECODED,

@@ -4,14 +4,14 @@
  * their answers come back encoded.
  */
 
-import { protobuf } from '../../libraries/protobuf.js';
+import { protobuf } from '../../adapter/libraries/protobuf.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ClientAnswer, ClientCall, Operation } from '../../../core/operations/command.js';
 import { refusalOf } from '../../../core/operations/operation.js';
 import { mapVersion } from '../../../core/placement/partition-map.js';
 import { routeOperation } from '../../../core/placement/routing.js';
-import { HostStopped } from '../../host/host.js';
-import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
+import { HostStopped } from '../../adapter/host/host.js';
+import { LARGE_VALUE_BYTES } from '../../service/http/large-values.js';
 import type { DirectBackend, DirectPath, ItemReceiver } from '../grpc/direct-path.js';
 import { EncodedAnswer } from '../grpc/encoded-answers.js';
 import type { RawItem } from '../grpc/raw-items.js';

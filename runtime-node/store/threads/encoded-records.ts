@@ -4,7 +4,7 @@ import type { StorageChange } from '../../../core/machine/machine.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import type { PostToMain } from '../../../core/node/threads/posts.js';
 import { decodeStored, encodeStored, encodeStoredPieces } from '../../../core/wire/records/stored.js';
-import type { Codec } from '../../host/codec.js';
+import type { Codec } from '../../adapter/host/codec.js';
 
 /**
  * A record that a worker has already encoded. It can stand in for `Stored`, because the main thread's state machine never reads

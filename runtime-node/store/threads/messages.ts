@@ -3,7 +3,7 @@
 import type { NodeOptions } from '../../../core/settings/options.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ThreadPost } from '../../../core/messages/thread-post.js';
-import type { ClientLimits } from '../../http/limits.js';
+import type { ClientLimits } from '../../service/http/limits.js';
 
 export interface WorkerData {
   readonly thread: number;

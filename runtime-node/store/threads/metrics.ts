@@ -4,7 +4,7 @@ import { radixForEach } from '../../../core/collections/radix-array.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { counter, gauge, type MetricFamily } from '../../support/exposition.js';
+import { counter, gauge, type MetricFamily } from '../../adapter/support/exposition.js';
 
 /** @param busyMs the total busy time of each thread, the main thread first. */
 export function threadFamilies(

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 
-import { physicalMemory } from '../../support/memory-limit.js';
+import { physicalMemory } from '../../adapter/support/memory-limit.js';
 
 import { MAX_THREADS } from '../../../core/messages/thread-post.js';
 

@@ -13,12 +13,12 @@ import {
 } from '../../../core/messages/thread-post.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { moveEvent } from '../../../core/node/threads/posts.js';
-import { HostStopped, type TransportPort } from '../../host/host.js';
-import { monotonicOrigin } from '../../host/environment.js';
-import type { ClientLimits } from '../../http/limits.js';
-import type { MetricFamily } from '../../support/exposition.js';
-import type { LiveHeap } from '../../support/live-heap.js';
-import type { Log } from '../../support/log.js';
+import { HostStopped, type TransportPort } from '../../adapter/host/host.js';
+import { monotonicOrigin } from '../../adapter/host/environment.js';
+import type { ClientLimits } from '../../service/http/limits.js';
+import type { MetricFamily } from '../../adapter/support/exposition.js';
+import type { LiveHeap } from '../../adapter/support/live-heap.js';
+import type { Log } from '../../adapter/support/log.js';
 import { balance } from './balancer.js';
 import { createDirect, type Direct } from './direct.js';
 import { threadFamilies } from './metrics.js';

@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads';
 
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ThreadPost } from '../../../core/messages/thread-post.js';
-import type { LiveHeap } from '../../support/live-heap.js';
+import type { LiveHeap } from '../../adapter/support/live-heap.js';
 import { openChannel, type Channel } from './channel.js';
 import type { DirectLink } from './direct-link.js';
 import type { FromWorker, ToWorker, WorkerData } from './messages.js';

@@ -6,17 +6,17 @@ import { MAIN_THREAD, threadAddress, type ThreadPost } from '../../../core/messa
 import type { PostToMain, PostToWorker } from '../../../core/node/threads/posts.js';
 import { createWorkerThread } from '../../../core/node/threads/worker-thread.js';
 import type { ClientAnswer } from '../../../core/operations/command.js';
-import { realEnvironment } from '../../host/environment.js';
-import { startHost, type StoragePort } from '../../host/host.js';
-import { observeLiveHeap } from '../../support/live-heap.js';
-import type { Log } from '../../support/log.js';
+import { realEnvironment } from '../../adapter/host/environment.js';
+import { startHost, type StoragePort } from '../../adapter/host/host.js';
+import { observeLiveHeap } from '../../adapter/support/live-heap.js';
+import type { Log } from '../../adapter/support/log.js';
 import type { NodeHost } from '../node-host.js';
 import { openChannel } from './channel.js';
 import { serveDirect } from './direct-worker.js';
 import { withEncodedRecords } from './encoded-records.js';
 import type { FromWorker, ToWorker, WorkerData } from './messages.js';
 import { createReturns } from './returns.js';
-import '../../host/digests.js';
+import '../../adapter/host/digests.js';
 
 const { thread, options, limits, origin } = workerData as WorkerData;
 const channel = openChannel<FromWorker, ToWorker>(parentPort as MessagePort, receive);

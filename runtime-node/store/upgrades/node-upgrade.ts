@@ -10,8 +10,8 @@ import {
 } from '../../../core/versions/cluster-version.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { Log } from '../../support/log.js';
-import { logFinalized, warnIfPending } from '../../upgrades/reporting.js';
+import type { Log } from '../../adapter/support/log.js';
+import { logFinalized, warnIfPending } from '../../adapter/upgrades/reporting.js';
 
 export interface NodeUpgrade {
   readonly nodeOptions: Pick<NodeOptions, 'clusterVersion'>;

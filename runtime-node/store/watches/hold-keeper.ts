@@ -13,7 +13,7 @@ import {
   type HistoryHoldRequest,
 } from '../../../core/watches/hold-plan.js';
 import type { HistoryHold } from '../../../core/watches/hold-records.js';
-import { HostStopped } from '../../host/host.js';
+import { HostStopped } from '../../adapter/host/host.js';
 
 const WRITES_AT_ONCE = 128;
 const MAX_WAITING = 1_024;

@@ -8,9 +8,9 @@ import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { bytesOfItem } from '../../../core/watches/history.js';
 import type { RelayMessage } from '../../../core/watches/relay-messages.js';
 import { decodeRelayFrame, encodeRelayFrame, isRelayFrame } from '../../../core/wire/messages/relay.js';
-import type { Codec } from '../../host/codec.js';
-import type { TransportOptions } from '../../transport/options.js';
-import { openTransport, type Transport } from '../../transport/transport.js';
+import type { Codec } from '../../adapter/host/codec.js';
+import type { TransportOptions } from '../../adapter/transport/options.js';
+import { openTransport, type Transport } from '../../adapter/transport/transport.js';
 
 export interface RelayChannel {
   /** Sends relay messages to a node. They may be lost. */

@@ -35,13 +35,13 @@ import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../../core/watche
 import type { FeedNode } from '../../../core/feed/layout.js';
 import { reachedBy } from '../../../core/feed/source.js';
 import type { Watcher } from '../../../core/feed/watcher.js';
-import { renderMetrics } from '../../support/exposition.js';
-import { shareOf } from '../../support/memory-budget.js';
+import { renderMetrics } from '../../adapter/support/exposition.js';
+import { shareOf } from '../../adapter/support/memory-budget.js';
 import { createFanOut, type FanOut } from './fan-out.js';
 import { createHoldKeeper } from './hold-keeper.js';
 import type { RelayChannel } from './relay-channel.js';
 import { driveRelay, type RelayDriver } from './relay-driver.js';
-import type { WatchSettings } from '../../http/watch-limits.js';
+import type { WatchSettings } from '../../service/http/watch-limits.js';
 import { createEntityChanges, type EntityChanges } from './entity-changes.js';
 
 export interface WatchService {

@@ -11,7 +11,7 @@ import { casRegisterModel } from '../../check/linearizability/register-model.js'
 import { withCounterexample, explainCounterexample } from '../../check/linearizability/report.js';
 import { checkLocks, explainLocks } from '../../check/locks/check.js';
 import type { LockOperation } from '../../check/locks/history.js';
-import type { Watcher } from '../../processes/watcher.js';
+import type { Watcher } from '../../tester/processes/watcher.js';
 import type { Verdict } from '../../system/system.js';
 import type { Judgement } from '../../workload/workload.js';
 import { callsOf, NO_EFFECT, type CallOf, type Calls, type History } from './calls.js';

@@ -2,7 +2,7 @@
 
 import type { Rules } from './kinds.js';
 
-/** What a trial of the comparison can show. `sim/comparison/verdict.ts` describes the advice. */
+/** What a trial of the comparison can show. `sim/tester/comparison/verdict.ts` describes the advice. */
 export const OF_TRIALS = {
   race: 'broken',
   'half done': 'broken',

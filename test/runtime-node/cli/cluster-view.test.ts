@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { groupId, logIndex, nodeId, term, type GroupStatus } from '../../../core/index.js';
 import { viewPartitions } from '../../../runtime-node/cli/cluster/cluster-view.js';
-import type { NodeReport } from '../../../runtime-node/client/status-client.js';
+import type { NodeReport } from '../../../runtime-node/store/client/status-client.js';
 
 interface Replica {
   readonly group: number;

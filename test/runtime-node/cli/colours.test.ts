@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 
-const MODULE = new URL('../../../dist/runtime-node/support/colours.js', import.meta.url).href;
+const MODULE = new URL('../../../dist/runtime-node/adapter/support/colours.js', import.meta.url).href;
 
 it.each([
   [{}, 'no'],

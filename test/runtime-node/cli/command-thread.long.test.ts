@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../support/free-ports.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 
 const MAIN = fileURLToPath(new URL('../../../dist/runtime-node/cli/main.js', import.meta.url));
 const TELL_SIZE = 'fs.writeSync(2, `young generation ${threads.resourceLimits.maxYoungGenerationSizeMb}\\n`)';

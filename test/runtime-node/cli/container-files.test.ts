@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { containerFiles, containerNotes } from '../../../runtime-node/cli/sim/container-files.js';
-import { packageManagerOf } from '../../../runtime-node/modules/package-manager.js';
-import { writeProject } from '../simulator/programs/projects.js';
+import { packageManagerOf } from '../../../runtime-node/service/modules/package-manager.js';
+import { writeProject } from '../tester/programs/projects.js';
 
 const filesAt = (folder: string, node?: string) =>
   containerFiles(folder, packageManagerOf(folder), 'npm test', node);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeLeniently, decodeText } from '../../../runtime-node/support/decode-text.js';
+import { decodeLeniently, decodeText } from '../../../runtime-node/adapter/support/decode-text.js';
 
 const text = '{"name":"Zoë"}\r\n';
 const little = Buffer.from(text, 'utf16le');

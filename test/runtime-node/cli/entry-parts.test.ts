@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { partFor, sourceOfPart } from '../../../runtime-node/modules/entry-parts.js';
+import { partFor, sourceOfPart } from '../../../runtime-node/service/modules/entry-parts.js';
 import { ROOT, smallProject } from '../../project/small-project.js';
 
 const urlOf = (file: string): string => pathToFileURL(join(ROOT, 'dist', file)).href;
@@ -15,7 +15,7 @@ describe('a module gets', () => {
     "import { workloads } from 'wavetank'; export { defineSystem as define } from 'wavetank';",
   ])('only the names that it imports: %s', (code) => {
     expect(sourceOfPart(partFor(ENTRY, code, 'wavetank'))).toBe(
-      "export { defineSystem as defineSystem } from './machines/define.js';\n" +
+      "export { defineSystem as defineSystem } from './service/machines/define.js';\n" +
         "export { workloads as workloads } from '../sim/workload/ready/index.js';\n",
     );
   });

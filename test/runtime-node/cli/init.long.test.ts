@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { writeProject, type Files } from '../simulator/programs/projects.js';
-import { ROOT } from '../simulator/programs/support.js';
+import { writeProject, type Files } from '../tester/programs/projects.js';
+import { ROOT } from '../tester/programs/support.js';
 
 const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');
 const SYSTEM = ['--system', 'wavetank.system.mjs'];

@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { systemText } from '../../../runtime-node/cli/sim/init/files.js';
-import { envOf, guessProject } from '../../../runtime-node/cli/sim/init/guess.js';
-import { readProject } from '../../../runtime-node/cli/sim/init/project.js';
-import { otherDatabasesOf } from '../../../runtime-node/cli/sim/init/services.js';
-import { readStart } from '../../../runtime-node/cli/sim/init/start-script.js';
-import { writeProject, type Files } from '../simulator/programs/projects.js';
+import { systemText } from '../../../runtime-node/tester/init/files.js';
+import { envOf, guessProject } from '../../../runtime-node/tester/init/guess.js';
+import { readProject } from '../../../runtime-node/tester/init/project.js';
+import { otherDatabasesOf } from '../../../runtime-node/tester/init/services.js';
+import { readStart } from '../../../runtime-node/tester/init/start-script.js';
+import { writeProject, type Files } from '../tester/programs/projects.js';
 
 const FILES = {
   'src/main.ts': '',

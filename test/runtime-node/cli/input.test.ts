@@ -10,11 +10,11 @@ import { Command } from 'commander';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { checkTextSize } from '../../../runtime-node/support/decode-text.js';
+import { checkTextSize } from '../../../runtime-node/adapter/support/decode-text.js';
 import { cleanValues } from '../../../runtime-node/cli/shared/flag-values.js';
 import { serveCommand } from '../../../runtime-node/cli/cluster/serve.js';
-import { nameText, printable } from '../../../runtime-node/support/terminal.js';
-import { textStream } from '../../../runtime-node/support/text-file.js';
+import { nameText, printable } from '../../../runtime-node/adapter/support/terminal.js';
+import { textStream } from '../../../runtime-node/adapter/support/text-file.js';
 
 afterEach(() => void vi.unstubAllEnvs());
 

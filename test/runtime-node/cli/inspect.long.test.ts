@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { createRealCluster, MAIN } from '../../integration/real-cluster.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 
 const ACTOR = `import { createMachine, defineSystem } from 'wavetank';
 const adder = { initial: { sum: 0 }, request(state: any, { command }: any, token: number, { reply }: any) { reply(token, (state.sum += command)); } };

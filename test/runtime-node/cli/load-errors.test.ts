@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { trySystem } from '../../../runtime-node/cli/sim/system-file.js';
-import { importFile } from '../../../runtime-node/modules/load-module.js';
-import { writeProject } from '../simulator/programs/projects.js';
+import { importFile } from '../../../runtime-node/service/modules/load-module.js';
+import { writeProject } from '../tester/programs/projects.js';
 
 it("an error of Wavetank in a system file has the user's frame, and none of ours", async () => {
   const stack = [
     'Error: a migration fails',
-    '    at run (file:///shop/node_modules/wavetank/dist/runtime-node/simulator/databases/template.js:1:2)',
+    '    at run (file:///shop/node_modules/wavetank/dist/runtime-node/tester/databases/template.js:1:2)',
     '    at async file:///shop/system.mjs:3:4',
   ].join('\n');
   const folder = writeProject({

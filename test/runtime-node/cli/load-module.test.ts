@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { hasChanged, sourceFor } from '../../../runtime-node/modules/trace-source.js';
+import { hasChanged, sourceFor } from '../../../runtime-node/service/modules/trace-source.js';
 
-const LOADER = new URL('../../../dist/runtime-node/modules/load-module.js', import.meta.url).href;
+const LOADER = new URL('../../../dist/runtime-node/service/modules/load-module.js', import.meta.url).href;
 
 function project(files: Record<string, string | Buffer>): string {
   const folder = mkdtempSync(join(tmpdir(), 'wavetank-load-'));

@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, it } from 'vitest';
 
 import { describeAwaited, render } from '../../../runtime-node/cli/cluster/members.js';
-import type { MemberAnswer, MembersAnswer } from '../../../runtime-node/support/member-answers.js';
+import type { MemberAnswer, MembersAnswer } from '../../../runtime-node/adapter/support/member-answers.js';
 
 function member(nodeId: number, rest: Partial<MemberAnswer> = {}): MemberAnswer {
   return {

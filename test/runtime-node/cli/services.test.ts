@@ -7,8 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
 import type { CommandIo } from '../../../runtime-node/cli/shared/service.js';
 import { SERVICE_COMMANDS } from '../../../runtime-node/cli/data/services.js';
-import { clientOf } from '../client/support.js';
-import { deadEndpoint, fakeNode, type FakeAnswer, type FakeNode } from '../support/fake-node.js';
+import { clientOf } from '../store/client/support.js';
+import { deadEndpoint, fakeNode, type FakeAnswer, type FakeNode } from '../adapter/support/fake-node.js';
 
 interface Ran {
   readonly exitCode: number;

@@ -5,8 +5,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { paint } from '../../../runtime-node/cli/data/shell-scripts.js';
 import { createShell, type Shell } from '../../../runtime-node/cli/data/shell-session.js';
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
-import { clientOf } from '../client/support.js';
-import { fakeNode, type FakeAnswer, type FakeNode } from '../support/fake-node.js';
+import { clientOf } from '../store/client/support.js';
+import { fakeNode, type FakeAnswer, type FakeNode } from '../adapter/support/fake-node.js';
 
 interface Setup {
   readonly shell: Shell;

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createProgram } from '../../../runtime-node/cli/program.js';
 import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
 import { parseTrace, scenarioOf, stormScenario, type KeyValueScenario } from '../../../sim/index.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 
 afterEach(() => {
   vi.restoreAllMocks();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { againBySeed } from '../../../runtime-node/simulator/sweep/reproduce.js';
-import { loadSystem } from '../../../runtime-node/systems/load-system.js';
+import { againBySeed } from '../../../runtime-node/service/sweep/reproduce.js';
+import { loadSystem } from '../../../runtime-node/tools/systems/load-system.js';
 import type { KeyValueScenario } from '../../../sim/index.js';
 import { beginSweep, mergeSweeps } from '../../../sim/sweep/report.js';
 import { formOf } from '../../../sim/system/form-of.js';

@@ -5,8 +5,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { scenarioOf } from '../../../sim/index.js';
 import type { SweepFailure } from '../../../sim/sweep/report.js';
-import { againBySeed } from '../../../runtime-node/simulator/sweep/reproduce.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { againBySeed } from '../../../runtime-node/service/sweep/reproduce.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 import { long } from '../../support/tiers.js';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 import { EXPIRED_CERT, SOUND_CERT, SOUND_KEY } from '../store/api/certificates.js';
 import { startService, type Service } from '../store/api/services/start.js';
 

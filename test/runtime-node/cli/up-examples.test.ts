@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { thingsToTry } from '../../../runtime-node/cli/cluster/up-examples.js';
 import { createMachine, defineEntity, defineSystem, defineWorkflow } from '../../../runtime-node/wavetank.js';
 import type { AnySystem } from '../../../sim/index.js';
-import type { Service } from '../../../runtime-node/modules/service-file.js';
+import type { Service } from '../../../runtime-node/service/modules/service-file.js';
 
 const bodiesFor = async (service: Partial<Service>) =>
   (await thingsToTry('http://node', { system: undefined, entities: [], effects: [], ...service })).flatMap(

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { planCluster } from '../../../runtime-node/cli/cluster/up-plan.js';
 import { describeWait } from '../../../runtime-node/cli/cluster/up-wait.js';
-import type { NodeReport } from '../../../runtime-node/client/status-client.js';
+import type { NodeReport } from '../../../runtime-node/store/client/status-client.js';
 
 const PLAN = planCluster({ nodes: 1, clientPort: 3000, data: 'd', partitions: 8 });
 

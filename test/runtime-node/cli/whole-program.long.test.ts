@@ -10,7 +10,7 @@ import type { Command } from 'commander';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { createProgram } from '../../../runtime-node/cli/program.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 
 const MAIN = resolve('dist/runtime-node/cli/main.js');
 

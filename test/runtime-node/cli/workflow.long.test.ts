@@ -10,7 +10,7 @@ import {
   type Flow,
 } from '../../../runtime-node/wavetank.js';
 import { run } from '../../upgrades/program.js';
-import { realNode } from '../support/real-node.js';
+import { realNode } from '../adapter/support/real-node.js';
 
 const HOUR_MS = 3_600_000;
 const LONG_TIMEOUT = { timeout: 120_000 };

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { freePorts } from '../../support/free-ports.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 import { documentsOf, ROOT, type Parsed } from './files.js';
 
 const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');

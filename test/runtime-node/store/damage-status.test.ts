@@ -4,8 +4,8 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { createClient } from '../../../runtime-node/client/index.js';
 import { startServer, type Server } from '../../../runtime-node/index.js';
-import { loneOptions } from '../support/lone-server.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { loneOptions } from '../adapter/support/lone-server.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 
 const urlOf = (server: Server) => `http://127.0.0.1:${server.clientAddress.port}`;
 const warningsOf = async (server: Server) =>

@@ -13,8 +13,8 @@ import { readRecording, type ServerOptions, type ServerStatus } from '../../../r
 import { openRecording, type OpenedRecording, type RecordingFile } from '../../../sim/index.js';
 import { buildTimeline } from '../../sim/store/trace/store-timeline.js';
 import { findCauses } from '../../../sim/trace/causes.js';
-import { ANY_PORT, loneServer, setCall } from '../support/lone-server.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { ANY_PORT, loneServer, setCall } from '../adapter/support/lone-server.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 import { runs } from '../../support/tiers.js';
 
 const FIRST_BLOCK = 9;

@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { createClient, startServer, StartRefused, type Server } from '../../../runtime-node/index.js';
-import { askStatus } from '../../../runtime-node/client/status-client.js';
-import { loneOptions } from '../support/lone-server.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { askStatus } from '../../../runtime-node/store/client/status-client.js';
+import { loneOptions } from '../adapter/support/lone-server.js';
+import { temporaryFolder } from '../adapter/support/temporary-folder.js';
 
 /** A cluster of one node, so that no port must be known before it starts. */
 async function serverOn(dataFolder: string, partitions = 4): Promise<Server> {

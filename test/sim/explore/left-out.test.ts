@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineEntity } from '../../../core/index.js';
 import { createMachine } from '../../../core/machine/actor-machine.js';
-import { createInspector } from '../../../runtime-node/simulator/sweep/reads/inspector.js';
+import { createInspector } from '../../../runtime-node/service/sweep/reads/inspector.js';
 import { explore } from '../../../sim/explore/explore.js';
 import { DEFAULT_SYSTEM_BOUND, inspectedModel } from '../../../sim/explore/system-model.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';

@@ -1,5 +1,5 @@
 import { STORE_VIEWS } from '../../../sim/page/store-views.js';
-import { decodeText } from '../../../runtime-node/support/decode-text.js';
+import { decodeText } from '../../../runtime-node/adapter/support/decode-text.js';
 import type { AnySystem, KeyValueScenario } from '../../../sim/index.js';
 import { recordRun } from '../store/trace/record-run.js';
 import { formatTrace } from '../../../sim/trace/record.js';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createMachine } from '../../../core/index.js';
-import { defineExercise } from '../../../runtime-node/exercises/define.js';
-import { limitedSystem } from '../../../runtime-node/exercises/stage.js';
+import { defineExercise } from '../../../runtime-node/tools/exercises/define.js';
+import { limitedSystem } from '../../../runtime-node/tools/exercises/stage.js';
 import { HeldMessages, MAX_HELD } from '../../../sim/faults/held-messages.js';
 import {
   chooseVariant,

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { EXAMPLES, PROGRAMS_EXAMPLE } from '../../../runtime-node/cli/sim/new-files.js';
-import type * as Catalog from '../../../runtime-node/simulator/gallery/catalog.js';
+import type * as Catalog from '../../../runtime-node/tools/gallery/catalog.js';
 import { defined } from '../../support/defined.js';
 import type * as Bugs from '../../tools/planted/bugs.js';
 import { fewestFailing, recordedOf } from '../../tools/planted/recorded.js';
@@ -13,7 +13,7 @@ const built = (path: string): Promise<unknown> =>
   import(new URL(`../../../dist/${path}`, import.meta.url).href);
 const { PLANTED_BUGS } = (await built('test/tools/planted/bugs.js')) as typeof Bugs;
 const { failuresOf } = (await built('test/tools/planted/share.js')) as typeof Share;
-const { readCatalog } = (await built('runtime-node/simulator/gallery/catalog.js')) as typeof Catalog;
+const { readCatalog } = (await built('runtime-node/tools/gallery/catalog.js')) as typeof Catalog;
 
 /** Many seeds of these bugs fail, and each is cheap, so their counts vary little. */
 const GUARDS = ['primary-backup-log', 'kafka-isr/kip-101', 'redlock/unlock-without-owner', 'paxos/own-value'];

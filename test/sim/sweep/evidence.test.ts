@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeSweep } from '../../../runtime-node/simulator/sweep/sweep-text.js';
+import { describeSweep } from '../../../runtime-node/service/sweep/sweep-text.js';
 import { evidenceLines, findingsOfCounts, gapsInEvidence, warningsOf } from '../../../sim/sweep/evidence.js';
 import { nameOf, sortFindings } from '../../../sim/system/findings/finding.js';
 import { beginSweep } from '../../../sim/sweep/report.js';

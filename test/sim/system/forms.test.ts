@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { defineEntity } from '../../../core/index.js';
-import { programsForm } from '../../../sim/processes/form.js';
+import { programsForm } from '../../../sim/tester/processes/form.js';
 import { REPLICATED_FORM } from '../../../sim/replicated/form.js';
 import { ofHosts } from '../../../sim/scenario/wording.js';
 import { HANDLERS_FORM } from '../../../sim/store/entities/form.js';
@@ -106,7 +106,6 @@ it('no tool asks which form it has', () => {
   ]);
   expect(filesWith(/\b(PLAIN|MACHINE|HOSTS|REPLICATED|ENTITIES|HANDLERS)_FORM\b/)).toEqual([
     'sim/page/export/open-exported.ts',
-    'sim/processes/form.ts',
     'sim/replicated/form.ts',
     'sim/replicated/subject.ts',
     'sim/store/entities/form.ts',
@@ -114,6 +113,7 @@ it('no tool asks which form it has', () => {
     'sim/system/form-of.ts',
     'sim/system/hosts-form.ts',
     'sim/system/machine-form.ts',
+    'sim/tester/processes/form.ts',
   ]);
 });
 

@@ -7,7 +7,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PlacementReport } from '../../../runtime-node/protocol/placement-report.js';
+import type { PlacementReport } from '../../../runtime-node/store/protocol/placement-report.js';
 import { drawBelow } from '../../../sim/index.js';
 import { streamOf } from '../../../sim/world/chance.js';
 import { joinCluster } from '../../integration/join.js';

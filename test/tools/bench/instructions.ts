@@ -42,10 +42,10 @@ const NATIVE_HTTP2 = /^(node::http2::|nghttp2_)/;
 /** The first part that matches has the function. */
 const PARTS: Readonly<Record<string, RegExp>> = {
   'young collections': YOUNG_COLLECTIONS,
-  'gRPC and HTTP/2': /http2|grpc|protobufjs|runtime-node\/(http|store\/(service|endpoints))\//,
+  'gRPC and HTTP/2': /http2|grpc|protobufjs|runtime-node\/(service\/http|store\/(service|endpoints))\//,
   'frames between nodes':
-    /runtime-node\/(transport|store\/(message-order|watches\/relay))|core\/wire\/messages/,
-  'log writer': /runtime-node\/storage|core\/wal|node:fs/,
+    /runtime-node\/(adapter\/transport|store\/(message-order|watches\/relay))|core\/wire\/messages/,
+  'log writer': /adapter\/storage|core\/wal|node:fs/,
   'encoding and decoding': /core\/(wire|data)\//,
   'applying entries': /core\/partition\//,
   Raft: /core\/raft\//,

@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { isMainThread, parentPort, type MessagePort } from 'node:worker_threads';
 import type { LogChange } from '../../../core/wal/record.js';
-import { createLog, recoverLog, SEGMENT_BYTES } from '../../../runtime-node/storage/log-folder.js';
-import { createLogWriter } from '../../../runtime-node/storage/log-writer.js';
+import { createLog, recoverLog, SEGMENT_BYTES } from '../../../runtime-node/adapter/storage/log-folder.js';
+import { createLogWriter } from '../../../runtime-node/adapter/storage/log-writer.js';
 import { openChannel } from '../../../runtime-node/store/threads/channel.js';
 
 /** About what a put with a value of 256 bytes adds to the log. */

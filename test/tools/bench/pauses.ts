@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WavetankClient } from '../../../runtime-node/client/index.js';
-import type { ReportedPartition } from '../../../runtime-node/protocol/placement-report.js';
+import type { ReportedPartition } from '../../../runtime-node/store/protocol/placement-report.js';
 import { startPutLoad, type PutFigures, type PutLoad } from './put-load.js';
 import { expectSuccess, fill, keyOf, SPACE, startRangeCluster, until } from './range-cluster.js';
 import { median, type Section } from './table.js';

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { defineProcesses, program, type Program } from '../../../runtime-node/processes/index.js';
-import { inOwnTask } from '../../../runtime-node/support/own-task.js';
+import { inOwnTask } from '../../../runtime-node/adapter/support/own-task.js';
 import type { Fault } from '../../../sim/scenario/fault.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { runSystem, type Report } from '../../../sim/system/run.js';

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DEFAULT_NODE_OPTIONS } from '../../../core/index.js';
 import { partitionOfKeySpace } from '../../../core/keys/partition-of-key.js';
-import type { PlacementReport } from '../../../runtime-node/protocol/placement-report.js';
+import type { PlacementReport } from '../../../runtime-node/store/protocol/placement-report.js';
 import { createClient, type WavetankClient } from '../../../runtime-node/client/index.js';
 import { createRealCluster, type RealCluster } from '../../integration/real-cluster.js';
 import type { PutHistory } from '../nemesis/put-history.js';

@@ -10,9 +10,9 @@ import {
 } from '../../../core/index.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
-import { startHost } from '../../../runtime-node/host/host.js';
-import { openStorage } from '../../../runtime-node/storage/open.js';
-import { SILENT_LOG } from '../../../runtime-node/support/log.js';
+import { startHost } from '../../../runtime-node/adapter/host/host.js';
+import { openStorage } from '../../../runtime-node/adapter/storage/open.js';
+import { SILENT_LOG } from '../../../runtime-node/adapter/support/log.js';
 
 const PARTITIONS = 4;
 

@@ -1,7 +1,7 @@
 /** How well the search finds planted bugs: their shares of seeds, each kind of storm with the same CPU time, and guided sweeps next to plain ones. */
 
 import { fileURLToPath } from 'node:url';
-import { loadSystem } from '../../../runtime-node/systems/load-system.js';
+import { loadSystem } from '../../../runtime-node/tools/systems/load-system.js';
 import { chooseVariant, runSystem, type AnySystem } from '../../../sim/index.js';
 import { createGuide } from '../../../sim/sweep/guide.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';

@@ -15,7 +15,7 @@ import {
   PREFACE,
   TYPES,
   type Frame,
-} from '../../../runtime-node/simulator/programs/node-internals/net/http2/frames.js';
+} from '../../../runtime-node/tester/programs/node-internals/net/http2/frames.js';
 
 /** A call that fails has no message. */
 export type Answered = (message: Buffer | undefined) => void;

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 
 import { createClient, defineEntity } from '../../../runtime-node/wavetank.js';
-import type { ServerStatus } from '../../../runtime-node/protocol/server-status.js';
+import type { ServerStatus } from '../../../runtime-node/store/protocol/server-status.js';
 import { releaseFolder } from '../../upgrades/release.js';
 import type { Section } from './table.js';
 import { startThreeProcesses } from './three-processes.js';

@@ -6,10 +6,10 @@ import { join, relative } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { build } from 'esbuild';
 import { expect, it } from 'vitest';
-import { judgeJob } from '../../../sim/comparison/judge-job.js';
-import { judgeTrial } from '../../../sim/comparison/judge-trial.js';
-import { listTrials } from '../../../sim/comparison/trial-list.js';
-import { outcomeNamed } from '../../../sim/comparison/verdict.js';
+import { judgeJob } from '../../../sim/tester/comparison/judge-job.js';
+import { judgeTrial } from '../../../sim/tester/comparison/judge-trial.js';
+import { listTrials } from '../../../sim/tester/comparison/trial-list.js';
+import { outcomeNamed } from '../../../sim/tester/comparison/verdict.js';
 import { narratedStory } from '../../../sim/story/narrated.js';
 import { entryAt, rowsOf } from '../../../sim/story/rows.js';
 import { edit } from './bugs/bug.js';
@@ -60,8 +60,8 @@ async function run([entry, code]: Use, edits: readonly Edit[]): Promise<void> {
   );
 }
 
-const REQUESTS = 'runtime-node/simulator/requests';
-const WIRE = 'sim/protocols/postgres-wire.ts';
+const REQUESTS = 'runtime-node/tester/requests';
+const WIRE = 'sim/tester/protocols/postgres-wire.ts';
 const BRANCHES = 'core/workflows/branches.ts';
 const STEPS = 'core/workflows/steps.ts';
 const PROPOSING = 'core/replicated/proposing.ts';
@@ -70,27 +70,27 @@ const WALK = 'sim/check/isolation/walk.ts';
 const APPLYING = 'core/replicated/requests.ts';
 
 const POSTGRES: Use = [
-  'sim/protocols/postgres-statements.ts',
+  'sim/tester/protocols/postgres-statements.ts',
   `import { message } from './postgres-wire.js';
   postgresCalls(message('', 'user') + message('Q', 'select').repeat(2), message('Z', 'I').repeat(3));`,
 ];
 const HTTP: Use = [
-  'sim/protocols/http.ts',
+  'sim/tester/protocols/http.ts',
   String.raw`httpCalls('PUT / HTTP/1.1\r\ncontent-length: 9\r\n\r\n', '');`,
 ];
 const REDIS: Use = [
-  'sim/protocols/redis-calls.ts',
+  'sim/tester/protocols/redis-calls.ts',
   String.raw`redisCalls('*1\r\n$4\r\nPING\r\n'.repeat(2), '+PONG\r\n'.repeat(2));`,
 ];
-const PLAN: Use = ['sim/comparison/plan.ts', 'inBatches([[{ isFresh: true, work: 1 }]]);'];
-const POINTS: Use = ['sim/comparison/points.ts', 'holdsOf([{ commits: true, writes: false }], {});'];
+const PLAN: Use = ['sim/tester/comparison/plan.ts', 'inBatches([[{ isFresh: true, work: 1 }]]);'];
+const POINTS: Use = ['sim/tester/comparison/points.ts', 'holdsOf([{ commits: true, writes: false }], {});'];
 const LINKS: Use = [
   `${REQUESTS}/exchanges.ts`,
   `const answer = { status: 200, headers: { 'content-type': ['application/json'] }, body: Buffer.from('{"id":"a1b2c3d4e5"}') };
   linkedRequests([{ method: 'PUT', path: '/notes/a1b2c3d4e5', headers: {}, body: Buffer.from(''), answer }]);`,
 ];
 const PRIVATE: Use = [
-  'runtime-node/support/private/private-values.ts',
+  'runtime-node/adapter/support/private/private-values.ts',
   `hider(new Map([['KEY', 'a1b2c3d4e5f6g7h8']]), () => false)('A1B2C3D4E5F6G7H8');`,
 ];
 const LINES: Use = [
@@ -148,7 +148,7 @@ const CYCLE: Use = [
   `lists('serializable', 'ax1 rz1', 'rx1 ay1', 'ry1 az1');`,
 ];
 const SCRIPT: Use = [
-  'runtime-node/simulator/comparison/service.ts',
+  'runtime-node/tester/comparison/service.ts',
   `import { runScript } from './script.js';
   import { createEventQueue } from '../../../sim/world/event-queue.js';
   import { runWorld } from '../../../sim/world/event-loop.js';

@@ -20,7 +20,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'rolldown/utils';
 import { PREVIOUS_VERSION } from '../../../core/versions/cluster-version.js';
-import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/simulator/sweep/engine.js';
+import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/service/sweep/engine.js';
 import { scenarioOf } from '../../../sim/index.js';
 import type { RaftBound } from '../../../sim/store/models/raft/raft-model.js';
 import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
@@ -36,7 +36,7 @@ const UPGRADES = 'test/tools/upgrades';
 const RELEASES = JSON.stringify(pathToFileURL(join(ROOT, 'dist/test/upgrades/release.js')).href);
 export const TIMEOUT_MS = 120_000;
 const RUNTIME = 'runtime-node';
-const SWEEP = `${RUNTIME}/simulator/sweep`;
+const SWEEP = `${RUNTIME}/service/sweep`;
 const PURE_FOLDERS = ['core', 'sim'] as const;
 
 /** One replacement in one file. `find` must stand there exactly once, or the mutant is out of date. */
@@ -203,9 +203,9 @@ export function writeFolder(scriptOf: (file: string, sound: Sound) => string): s
   }
   copyInto(folder, [
     ...sourcesIn(SWEEP),
-    ...sourcesIn(`${RUNTIME}/support`),
-    `${RUNTIME}/host/time-limit.ts`,
-    `${RUNTIME}/libraries/encoding.ts`,
+    ...sourcesIn(`${RUNTIME}/adapter/support`),
+    `${RUNTIME}/adapter/host/time-limit.ts`,
+    `${RUNTIME}/adapter/libraries/encoding.ts`,
     `${BREACH}.ts`,
   ]);
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'dir');

@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { temporaryFolder } from '../../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../../runtime-node/adapter/support/temporary-folder.js';
 import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
 import { applyEdits, ROOT, type Edit } from './mutant.js';
 

@@ -5,7 +5,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 import { STORE_SEEDS_PER_RUNTIME_SEED } from '../../../runtime-node/cli/sim/runtime-sweep.js';
-import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/simulator/sweep/engine.js';
+import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/service/sweep/engine.js';
 import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import { watchForHang } from './hang.js';
 import { hasOwnSystem, hunt, TIMEOUT_MS, type Mutant } from './mutant.js';

@@ -4,7 +4,7 @@
  * was not found yet.
  */
 
-import { RECHECK_PERCENT, runTask } from '../../../runtime-node/simulator/sweep/task.js';
+import { RECHECK_PERCENT, runTask } from '../../../runtime-node/service/sweep/task.js';
 import { keyValueSystem, scenarioOf } from '../../../sim/index.js';
 import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import type { AnySystem } from '../../../sim/system/system.js';

@@ -30,7 +30,7 @@ const USERS = {
   ],
   node: ['runtime-node/store/server.ts', 'runtime-node/store/grpc/server.ts'],
   // These are loaded into the user's tests and into simulated processes.
-  wire: ['sim/protocols/postgres-wire.ts', 'sim/protocols/resp.ts'],
+  wire: ['sim/tester/protocols/postgres-wire.ts', 'sim/tester/protocols/resp.ts'],
   simulator: ['sim/index.ts'],
   replicated: ['sim/replicated/define.ts'],
 };

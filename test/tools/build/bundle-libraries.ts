@@ -1,5 +1,5 @@
 /**
- * A step of `npm run build`: replaces each built file of `runtime-node/libraries` with a bundle of the libraries that it names.
+ * A step of `npm run build`: replaces each built file of `runtime-node/adapter/libraries` with a bundle of the libraries that it names.
  *
  * Installed, those libraries are about 95 packages and 70 MB. Most of that is types, source maps and code that we never load.
  */
@@ -12,7 +12,7 @@ import { MODULES_OF_CORE } from './bundle-core.js';
 import { BETWEEN_LICENSES, licensesOf, packagesOf } from './licenses.js';
 
 const ROOT = join(import.meta.dirname, '../../../..');
-const FOLDER = 'runtime-node/libraries';
+const FOLDER = 'runtime-node/adapter/libraries';
 
 /** The gRPC library needs the first for channelz and ORCA, the Lua engine two for files and terminals, and pg two for other platforms. We use none of that. */
 const NEVER_LOADED = /^(@grpc\/proto-loader|readline-sync|tmp|pg-native|pg-cloudflare)$/;
@@ -30,7 +30,7 @@ const withoutUnused: Plugin = {
 const followRequire: Plugin = {
   name: 'follow-require',
   transform: {
-    filter: { id: /runtime-node[\\/]libraries/ },
+    filter: { id: /adapter[\\/]libraries/ },
     handler: (code) => code.replace('const require = createRequire(import.meta.url);', ''),
   },
 };

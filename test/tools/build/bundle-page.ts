@@ -1,15 +1,16 @@
 /** A step of `npm run build`: puts the compiled page, its worker and its style into one file. */
 
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { rolldown, type Plugin } from 'rolldown';
-import { readCatalog } from '../../../runtime-node/simulator/gallery/catalog.js';
+import { PAGE_FILE } from '../../../runtime-node/service/http/page-file.js';
+import { readCatalog } from '../../../runtime-node/tools/gallery/catalog.js';
 import { MODULES_OF_CORE } from './bundle-core.js';
 import { packagesOf } from './licenses.js';
 
-const BUILT = join(import.meta.dirname, '../../../runtime-node/page');
-const SOURCES = join(BUILT, '../../../runtime-node/page/browser');
+const BUILT = join(import.meta.dirname, '../../../runtime-node/tools/page');
+const SOURCES = join(BUILT, '../../../../runtime-node/tools/page/browser');
 const libraries = new Set(packagesOf(MODULES_OF_CORE));
 
 const catalog = await readCatalog();
@@ -38,7 +39,7 @@ const gallery: Plugin = {
 const fromSources: Plugin = {
   name: 'from-sources',
   resolveId: (id, importer = '') =>
-    importer.startsWith(join(BUILT, 'browser')) && id.startsWith('../../../')
+    importer.startsWith(join(BUILT, 'browser')) && id.startsWith('../../../../')
       ? join(SOURCES, id.replace(/\.js$/, '.ts'))
       : null,
 };
@@ -47,7 +48,9 @@ const fromSources: Plugin = {
 const unbundled: Plugin = {
   name: 'unbundled',
   resolveId: (id) =>
-    id.includes('../libraries/') ? join(SOURCES, '../../libraries', basename(id).replace(/js$/, 'ts')) : null,
+    id.includes('/libraries/')
+      ? join(SOURCES, '../../../adapter/libraries', basename(id).replace(/js$/, 'ts'))
+      : null,
 };
 
 async function bundle(entry: string, plugin: Plugin, define: Record<string, string> = {}): Promise<string> {
@@ -82,7 +85,8 @@ const parts: Readonly<Record<string, string>> = {
   '<!-- licences -->': `<!--\n${[...libraries].map(licenceOf).join('\n').replaceAll('-->', '')}-->`,
 };
 const template = readFileSync(join(SOURCES, 'index.html'), 'utf8');
+mkdirSync(dirname(PAGE_FILE), { recursive: true });
 writeFileSync(
-  join(BUILT, 'index.html'),
+  PAGE_FILE,
   template.replace(/SCRIPT_HASH|<!-- \w+ -->/g, (name) => parts[name] ?? name),
 );

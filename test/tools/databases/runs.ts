@@ -1,8 +1,8 @@
 /** Runs of systems with a database, for tests and benchmarks. */
 
 import type { defineProcesses } from '../../../runtime-node/processes/index.js';
-import { inOwnTask } from '../../../runtime-node/support/own-task.js';
-import type { HostState } from '../../../sim/processes/protocol.js';
+import { inOwnTask } from '../../../runtime-node/adapter/support/own-task.js';
+import type { HostState } from '../../../sim/tester/processes/protocol.js';
 import { watchRun } from '../../../sim/story/watch.js';
 import { runSystem } from '../../../sim/system/run.js';
 

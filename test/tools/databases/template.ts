@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { projectFiles } from '../../../runtime-node/cli/sim/new-files.js';
-import { packageFolder } from '../../../runtime-node/support/package-folder.js';
+import { packageFolder } from '../../../runtime-node/adapter/support/package-folder.js';
 
 /** The folder is removed afterwards. */
 export async function withTemplate<Result>(

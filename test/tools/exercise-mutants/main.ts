@@ -5,9 +5,9 @@
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { loadExercise, shippedExercises } from '../../../runtime-node/exercises/folder.js';
-import { limitedSystem, runStage } from '../../../runtime-node/exercises/stage.js';
-import { importFile } from '../../../runtime-node/modules/load-module.js';
+import { loadExercise, shippedExercises } from '../../../runtime-node/tools/exercises/folder.js';
+import { limitedSystem, runStage } from '../../../runtime-node/tools/exercises/stage.js';
+import { importFile } from '../../../runtime-node/service/modules/load-module.js';
 import { HARMLESS } from './harmless.js';
 import { mutantsOf } from './mutations.js';
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, Option } from 'commander';
 import { wholeNumber } from '../../../runtime-node/cli/shared/arguments.js';
-import { createMeter } from '../../../runtime-node/support/progress.js';
+import { createMeter } from '../../../runtime-node/adapter/support/progress.js';
 import { runNemesis, type NemesisResult } from './run.js';
 import { testApplications } from './applications.js';
 import { CONDITIONS, type Condition } from './lasting/conditions.js';

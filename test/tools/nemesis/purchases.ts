@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { createClient, isWavetankError } from '../../../runtime-node/client/index.js';
-import type { EraseAnswer } from '../../../runtime-node/protocol/retention-answers.js';
+import type { EraseAnswer } from '../../../runtime-node/store/protocol/retention-answers.js';
 import type { PaymentMock } from './payment-mock.js';
 import { pause } from './inject.js';
 import { ALL_KINDS, bill, purchase, type Kind } from './workflow-system.js';

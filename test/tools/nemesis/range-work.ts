@@ -4,8 +4,8 @@
  */
 
 import { createClient, WavetankError } from '../../../runtime-node/client/index.js';
-import type { RangeDescriptor } from '../../../runtime-node/protocol/range-answers.js';
-import type { PlacementReport } from '../../../runtime-node/protocol/placement-report.js';
+import type { RangeDescriptor } from '../../../runtime-node/store/protocol/range-answers.js';
+import type { PlacementReport } from '../../../runtime-node/store/protocol/placement-report.js';
 import { drawBelow, drawOne } from '../../../sim/index.js';
 import { streamOf } from '../../../sim/world/chance.js';
 import { RANGE_NAMES, RANGE_SPACE } from './key-names.js';

@@ -2,7 +2,7 @@
 
 import { parseArgs } from 'node:util';
 import { check } from '../../../runtime-node/processes/index.js';
-import { inOwnTask } from '../../../runtime-node/support/own-task.js';
+import { inOwnTask } from '../../../runtime-node/adapter/support/own-task.js';
 import { runSystem } from '../../../sim/system/run.js';
 import { installDatabasePackages } from './databases/install.js';
 import { runOutside } from './databases/outside.js';

@@ -2,8 +2,8 @@
 
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageFolder } from '../../../runtime-node/support/package-folder.js';
-import { loadSystem } from '../../../runtime-node/systems/load-system.js';
+import { packageFolder } from '../../../runtime-node/adapter/support/package-folder.js';
+import { loadSystem } from '../../../runtime-node/tools/systems/load-system.js';
 import { chooseVariant, type AnySystem } from '../../../sim/index.js';
 import { system as caspaxos } from '../../machines/caspaxos.js';
 import { gossip } from '../../machines/gossip.js';

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageFolder } from '../../../runtime-node/support/package-folder.js';
+import { packageFolder } from '../../../runtime-node/adapter/support/package-folder.js';
 
 const FILE = 'test/tools/planted/shares.csv';
 

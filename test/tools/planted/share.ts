@@ -3,7 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runSweep } from '../../../runtime-node/simulator/sweep/sweep.js';
+import { runSweep } from '../../../runtime-node/service/sweep/sweep.js';
 import { SAME_TWICE, type SweepFailure } from '../../../sim/sweep/report.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { EXCEPTION, IMPURE, INVALID_EFFECT, NOT_CARRIED } from '../../../sim/system/guard.js';

@@ -1,6 +1,6 @@
 /** The OpenAPI description of the REST API, from the table of endpoints and the types in `rest/`. */
 
-import { packageVersion } from '../../../runtime-node/support/version.js';
+import { packageVersion } from '../../../runtime-node/adapter/support/version.js';
 import { accessText, documentedRoutes, INTRODUCTION, type DocumentedRoute } from './rest/documented.js';
 import { describeRoutes, referenceTo, resolved, type Descriptions, type Schema } from './rest/schemas.js';
 

@@ -10,10 +10,10 @@ import { SequenceCode } from '../../../core/operations/sequence-command.js';
 import { ScriptCode } from '../../../core/script/effects.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { ExitCode } from '../../../runtime-node/cli/shared/exit-codes.js';
-import type { WavetankErrorCode } from '../../../runtime-node/client/common/error.js';
-import type { refusedAnswer } from '../../../runtime-node/protocol/retention-answers.js';
+import type { WavetankErrorCode } from '../../../runtime-node/service/client/error.js';
+import type { refusedAnswer } from '../../../runtime-node/store/protocol/retention-answers.js';
 import { BACKUP_STATUSES } from '../../../runtime-node/store/rest/backups.js';
-import { ERROR_NAMES } from '../../../runtime-node/support/problem.js';
+import { ERROR_NAMES } from '../../../runtime-node/adapter/support/problem.js';
 import { code, page, table } from './markdown.js';
 
 const FAILURES = {

@@ -2,7 +2,7 @@
 
 import type { Tunable } from '../../../core/machine/tunable.js';
 import { NODE_TUNING } from '../../../core/settings/tuning.js';
-import { CLIENT_LIMITS } from '../../../runtime-node/http/limits.js';
+import { CLIENT_LIMITS } from '../../../runtime-node/service/http/limits.js';
 import { KAHUNA_LIMITS } from '../../../runtime-node/store/kahuna-limits.js';
 import { code, escaped, linkTo, page, table } from './markdown.js';
 

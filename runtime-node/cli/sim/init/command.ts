@@ -2,33 +2,50 @@
 
 import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { REQUESTS_FILE, SCHEMA_FILE } from '../../../simulator/requests/format.js';
-import { parseRequestFile, readRequestFile } from '../../../simulator/requests/read.js';
-import { variablesOf } from '../../../simulator/requests/recorded-env.js';
-import { quoted } from '../../../support/quoted.js';
-import { reasonOf } from '../../../support/reason.js';
-import { printable } from '../../../support/terminal.js';
+import { REQUESTS_FILE, SCHEMA_FILE } from '../../../tester/requests/format.js';
+import { parseRequestFile, readRequestFile } from '../../../tester/requests/read.js';
+import { variablesOf } from '../../../tester/requests/recorded-env.js';
+import { quoted } from '../../../adapter/support/quoted.js';
+import { reasonOf } from '../../../adapter/support/reason.js';
+import { printable } from '../../../adapter/support/terminal.js';
 import { wholeNumber } from '../../shared/arguments.js';
 import { printResult, withJsonOption, type JsonFlag } from '../../shared/json-option.js';
 import { refuse, refuseArguments } from '../../shared/refuse.js';
 import { CONTAINER_FILES, containerFiles, containerNotes, IN_CONTAINER } from '../container-files.js';
-import { packageManagerOf } from '../../../modules/package-manager.js';
-import { asTested, guessWithRequests } from './as-tested.js';
-import { fileNames, systemText, testCommand, testText } from './files.js';
-import { guessProject, type Choices } from './guess.js';
-import { BUILD_NOTE, buildNext, builtConfigOf, usesNext } from './next-build.js';
-import { exists, moveAway, replace } from './old-files.js';
-import { askForEntry, completedEntry } from './own-entry.js';
-import { manifestOf, namesIn, readProject, textIn } from './project.js';
+import { packageManagerOf } from '../../../service/modules/package-manager.js';
+import { asTested, guessWithRequests } from '../../../tester/init/as-tested.js';
+import { fileNames, systemText, testCommand, testText } from '../../../tester/init/files.js';
+import { guessProject, type Choices } from '../../../tester/init/guess.js';
+import { BUILD_NOTE, buildNext, builtConfigOf, usesNext } from '../../../tester/init/next-build.js';
+import { exists, moveAway, replace } from '../../../tester/init/old-files.js';
+import { askForEntry, completedEntry } from '../../../tester/init/own-entry.js';
+import { manifestOf, namesIn, readProject, textIn } from '../../../tester/init/project.js';
 import { setExitCode } from './exit-code.js';
-import { headlineOf, installCommands, reasonsOf, reportTrial, trialLines } from './report.js';
-import { filesOf, outsideHostsOf, reasonsOfRequests, testedBefore, type Requests } from './request-files.js';
-import { askOnTerminal, asksToRecord, gatherRequests, type RequestFlags } from './requests.js';
-import { RUNNERS } from './runner.js';
-import { otherDatabasesOf, WITHOUT_COMPARISON } from './services.js';
-import { keepRows } from './start-rows.js';
-import { makeTrial } from './trial/trial.js';
-import { isOwnPort } from './variables.js';
+import {
+  headlineOf,
+  installCommands,
+  reasonsOf,
+  reportTrial,
+  trialLines,
+} from '../../../tester/init/report.js';
+import {
+  filesOf,
+  outsideHostsOf,
+  reasonsOfRequests,
+  testedBefore,
+  type Requests,
+} from '../../../tester/init/request-files.js';
+import {
+  askOnTerminal,
+  asksToRecord,
+  gatherRequests,
+  type RequestFlags,
+} from '../../../tester/init/requests.js';
+import { RUNNERS } from '../../../tester/init/runner.js';
+import { otherDatabasesOf, WITHOUT_COMPARISON } from '../../../tester/init/services.js';
+import { keepRows } from '../../../tester/init/start-rows.js';
+import { makeTrial } from '../../../tester/init/trial/trial.js';
+import { isOwnPort } from '../../../tester/init/variables.js';
 
 interface InitFlags extends Choices, JsonFlag, RequestFlags {
   readonly force?: boolean;

@@ -4,22 +4,22 @@
  */
 
 import { resolve } from 'node:path';
-import { REQUESTS_FILE } from '../../../simulator/requests/format.js';
-import { readRequestFile } from '../../../simulator/requests/read.js';
-import { variablesOf } from '../../../simulator/requests/recorded-env.js';
-import { isUnedited } from '../../../simulator/requests/seal.js';
-import { printable } from '../../../support/terminal.js';
+import { REQUESTS_FILE } from '../../../tester/requests/format.js';
+import { readRequestFile } from '../../../tester/requests/read.js';
+import { variablesOf } from '../../../tester/requests/recorded-env.js';
+import { isUnedited } from '../../../tester/requests/seal.js';
+import { printable } from '../../../adapter/support/terminal.js';
 import { printResult, type JsonFlag } from '../../shared/json-option.js';
-import { asTested, guessWithRequests } from './as-tested.js';
-import { systemText } from './files.js';
+import { asTested, guessWithRequests } from '../../../tester/init/as-tested.js';
+import { systemText } from '../../../tester/init/files.js';
 import { setExitCode } from './exit-code.js';
-import { guessProject } from './guess.js';
-import { replace } from './old-files.js';
-import { askForEntry, completedEntry } from './own-entry.js';
-import { readProject, textIn } from './project.js';
-import { headlineOf, reportTrial, trialLines } from './report.js';
-import { furtherEdits, guessOfEdited, loadEdited } from './trial/edited.js';
-import { makeTrial } from './trial/trial.js';
+import { guessProject } from '../../../tester/init/guess.js';
+import { replace } from '../../../tester/init/old-files.js';
+import { askForEntry, completedEntry } from '../../../tester/init/own-entry.js';
+import { readProject, textIn } from '../../../tester/init/project.js';
+import { headlineOf, reportTrial, trialLines } from '../../../tester/init/report.js';
+import { furtherEdits, guessOfEdited, loadEdited } from '../../../tester/init/trial/edited.js';
+import { makeTrial } from '../../../tester/init/trial/trial.js';
 
 export async function retry(folder: string, system: string | undefined, flags: JsonFlag): Promise<void> {
   if (system === undefined) throw new Error('there is no system file to try. Run `wavetank init --record`');

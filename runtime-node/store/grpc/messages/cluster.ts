@@ -4,7 +4,7 @@ import type { Membership } from '../../service/cluster.js';
 import type { Left } from '../../service/leave.js';
 import type { RoutingMap } from '../../service/routing.js';
 import type { Message } from './reader.js';
-import type { Placement, RangeMap } from '../../../protocol/range-answers.js';
+import type { Placement, RangeMap } from '../../protocol/range-answers.js';
 
 const LEAVE_OUTCOMES = {
   Committed: 0,

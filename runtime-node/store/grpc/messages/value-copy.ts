@@ -1,6 +1,6 @@
 /** Copies values out of a received message, which would stay in memory as long as any part of it is in use. */
 
-import { ownValue } from '../../../http/large-values.js';
+import { ownValue } from '../../../service/http/large-values.js';
 
 /**
  * The size of a buffer that small values share. Node's own buffer pool is not used, because a long-lived value would keep the

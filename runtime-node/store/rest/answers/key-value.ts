@@ -1,7 +1,7 @@
 /** From the outcome of a key/value operation to the JSON of its answer. */
 
 import { KeyValueCode } from '../../../../core/operations/key-value-command.js';
-import type { Json } from '../../../http/json-pieces.js';
+import type { Json } from '../../../service/http/json-pieces.js';
 import type { RouteHint } from '../../service/backend.js';
 import type { Answered } from '../../service/calls/operation.js';
 import type { SessionedAnswer } from '../../service/calls/session.js';

@@ -4,7 +4,7 @@
  */
 
 import type { Value } from '../../../../core/operations/key-value-command.js';
-import type { Json, JsonPart } from '../../../http/json-pieces.js';
+import type { Json, JsonPart } from '../../../service/http/json-pieces.js';
 import { bytesJson } from './json.js';
 
 /** Smaller values are turned into text at once: parts would cost more than they save. */

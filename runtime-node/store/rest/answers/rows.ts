@@ -1,7 +1,7 @@
 /** Answers of many rows as JSON: batches, and reads by prefix. */
 
 import { KeyValueCode, type PageItem } from '../../../../core/operations/key-value-command.js';
-import type { Json } from '../../../http/json-pieces.js';
+import type { Json } from '../../../service/http/json-pieces.js';
 import { knowsNothing, type BatchDone, type RowDone } from '../../service/calls/batch.js';
 import type { RowsDone } from '../../service/calls/range.js';
 import { NO_TIME, reasonJson, retryJson, routeJson, timeJson } from './json.js';

@@ -3,7 +3,7 @@
 import { COMMIT_REFUSALS } from '../../../../core/machine/commit-refusal.js';
 import type { Entry as ScriptEntry } from '../../../../core/script/effects.js';
 import type { RunAnswer, SessionAnswer } from '../../../../core/transactions/calls.js';
-import type { Json } from '../../../http/json-pieces.js';
+import type { Json } from '../../../service/http/json-pieces.js';
 import { reasonJson, timeJson } from './json.js';
 import { joinJson, listJson, valueJson } from './parts.js';
 

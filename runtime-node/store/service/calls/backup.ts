@@ -4,7 +4,7 @@ import { backupIdOf, type BackupKind } from '../../../../core/backup/manifest.js
 import { BackupError } from '../../../../core/backup/outcome.js';
 import type { BackupJobs } from '../../backups/service.js';
 import { NO_BACKUPS } from '../no-backups.js';
-import { BadRequest } from '../../../support/problem.js';
+import { BadRequest } from '../../../adapter/support/problem.js';
 import { INT64, type RequestReader } from '../request-reader.js';
 
 export interface BackupBackend {

@@ -2,10 +2,10 @@
 
 import { comparedBytes, KeyValueCode } from '../../../../core/operations/key-value-command.js';
 import { refusal } from '../../../../core/operations/operation.js';
-import type { Overload } from '../../../http/delay-gate.js';
-import { CLIENT_LIMITS } from '../../../http/limits.js';
-import { noRoom, type Read } from '../../../http/reading.js';
-import { createTurns, type Turns } from '../../../http/turns.js';
+import type { Overload } from '../../../service/http/delay-gate.js';
+import { CLIENT_LIMITS } from '../../../service/http/limits.js';
+import { noRoom, type Read } from '../../../service/http/reading.js';
+import { createTurns, type Turns } from '../../../service/http/turns.js';
 import { gateOf, limitsOf, type ApiBackend, type MaybeRefused, type RouteHint } from '../backend.js';
 import { checkRows } from '../guarded-backend.js';
 import { excessOfBatch, excessOfOperation } from '../request-limits.js';

@@ -2,8 +2,8 @@
 
 import type { ClientAnswer, ClientCall } from '../../../../core/operations/command.js';
 import { refusalOf } from '../../../../core/operations/operation.js';
-import { markFieldsOf, type MarkFields } from '../../../protocol/mark-fields.js';
-import { keepsOrEndsWork } from '../../../protocol/priority.js';
+import { markFieldsOf, type MarkFields } from '../../protocol/mark-fields.js';
+import { keepsOrEndsWork } from '../../protocol/priority.js';
 import {
   answerIfStopped,
   gateOf,

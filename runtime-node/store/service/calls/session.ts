@@ -18,7 +18,7 @@ import {
   type TransactionAnswer,
   type TransactionCall,
 } from '../../../../core/transactions/calls.js';
-import { HostStopped } from '../../../host/host.js';
+import { HostStopped } from '../../../adapter/host/host.js';
 import { gateOf, limitsOf, overload, type ApiBackend, type MaybeRefused } from '../backend.js';
 import { excessOfCall } from '../request-limits.js';
 import type { InSession } from '../requests/request.js';

@@ -11,7 +11,7 @@ import {
 } from '../../../../core/operations/key-value-command.js';
 import type { TransactionHandle } from '../../../../core/transactions/calls.js';
 import { parseMark, type Mark } from '../../../../core/operations/mark.js';
-import { BadRequest } from '../../../support/problem.js';
+import { BadRequest } from '../../../adapter/support/problem.js';
 import { INT32, type RequestReader } from '../request-reader.js';
 
 export type ParsedRequest =

@@ -4,11 +4,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NO_RECORD, NO_SESSION } from '../../../../core/transactions/lost-session.js';
 import { NO_EFFECT, type CallInput, type Calls } from '../../../../sim/store/processes/calls.js';
 import type { ClientFact } from '../../../../sim/store/processes/client-checks.js';
-import { clientOver, type ApplicationClient } from '../../../client/client.js';
-import { isWavetankError, type WavetankError, type WavetankErrorCode } from '../../../client/common/error.js';
-import { openConnections } from '../../../client/common/http.js';
-import { createHttpPort } from '../../../client/http-port.js';
-import { note, record } from '../../../facts/facts.js';
+import { clientOver, type ApplicationClient } from '../../client/client.js';
+import {
+  isWavetankError,
+  type WavetankError,
+  type WavetankErrorCode,
+} from '../../../service/client/error.js';
+import { openConnections } from '../../../service/client/http.js';
+import { createHttpPort } from '../../client/http-port.js';
+import { note, record } from '../../../tester/facts.js';
 import { below } from './chance.js';
 import { withLateRequests, type LateConnections } from './late-requests.js';
 

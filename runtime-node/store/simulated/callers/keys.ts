@@ -1,7 +1,7 @@
 /** A simulated client's use of keys that all clients share: registers, a watch on them, and transactions. */
 
 import type { MicroOperation } from '../../../../sim/check/isolation/history.js';
-import type { SetOptions } from '../../../client/key-options.js';
+import type { SetOptions } from '../../client/key-options.js';
 import { call, client, tell, unlessExpected } from './caller.js';
 import { below, unique } from './chance.js';
 

@@ -5,8 +5,8 @@
  */
 
 import { WRITE_ROUTES } from '../../../../sim/store/processes/late-writes.js';
-import type { Connections, Outcome } from '../../../client/common/http-connections.js';
-import { reach } from '../../../facts/facts.js';
+import type { Connections, Outcome } from '../../../service/client/http-connections.js';
+import { reach } from '../../../tester/facts.js';
 import { below, oneOf } from './chance.js';
 
 export interface Sent {

@@ -1,7 +1,7 @@
 /** A simulated client that adds keys to buckets with similar names, and lists them in every way. */
 
 import { TOO_MANY, type Listing } from '../../../../sim/store/processes/calls.js';
-import { isWavetankError } from '../../../client/common/error.js';
+import { isWavetankError } from '../../../service/client/error.js';
 import { call, client } from './caller.js';
 import { below, inTurn, oneOf, unique } from './chance.js';
 

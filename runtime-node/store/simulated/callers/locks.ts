@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_MS } from '../../../../sim/store/processes/client-checks.js';
-import { isWavetankError } from '../../../client/common/error.js';
-import type { AcquireOptions, Lock } from '../../../client/lock.js';
+import { isWavetankError } from '../../../service/client/error.js';
+import type { AcquireOptions, Lock } from '../../client/lock.js';
 import { call, client, connections, tell, unlessExpected } from './caller.js';
 import { below, oneOf, unique } from './chance.js';
 

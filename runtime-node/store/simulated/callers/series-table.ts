@@ -2,8 +2,8 @@
 
 import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import { WALLET } from '../../../../sim/store/processes/wallet.js';
-import { WavetankError, type WavetankErrorCode } from '../../../client/common/error.js';
-import type { ItemResult } from '../../../client/many-keys.js';
+import { WavetankError, type WavetankErrorCode } from '../../../service/client/error.js';
+import type { ItemResult } from '../../client/many-keys.js';
 import { client } from './caller.js';
 import { below, oneOf } from './chance.js';
 

@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isWavetankError } from '../../../client/common/error.js';
+import { isWavetankError } from '../../../service/client/error.js';
 import { connections, isExpected, tell, unlessExpected } from './caller.js';
 import { below, inTurn, unique } from './chance.js';
 import { ALL_SERIES, NOTHING, type Series, type Write } from './series-table.js';

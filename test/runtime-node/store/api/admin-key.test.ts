@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { createAdminGuard, warnOfOpenAdmin } from '../../../../runtime-node/security/admin-guard.js';
-import { readAdminKeys } from '../../../../runtime-node/security/admin-keys.js';
+import { createAdminGuard, warnOfOpenAdmin } from '../../../../runtime-node/service/security/admin-guard.js';
+import { readAdminKeys } from '../../../../runtime-node/service/security/admin-keys.js';
 import { planCluster } from '../../../../runtime-node/cli/cluster/up-plan.js';
 import { changeMembers } from '../../../../runtime-node/client/index.js';
 import { codecs } from '../grpc/grpc-fake.js';
-import { recordingLog } from '../../support/recording-log.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 import { startService, type Service } from './services/start.js';
 
 const [OLD, NEW, WRONG] = ['o'.repeat(32), 'n'.repeat(40), 'w'.repeat(32)];

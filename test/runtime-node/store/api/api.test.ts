@@ -13,10 +13,10 @@ import {
   type Told,
 } from '../../../../core/index.js';
 import { refusal } from '../../../../core/operations/operation.js';
-import type { Api } from '../../../../runtime-node/http/listening.js';
+import type { Api } from '../../../../runtime-node/service/http/listening.js';
 import { HostStopped } from '../../../../runtime-node/index.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
-import { recordingLog, type RecordingLog } from '../../support/recording-log.js';
+import { recordingLog, type RecordingLog } from '../../adapter/support/recording-log.js';
 import { fakeBackend } from './fake-backend.js';
 
 interface Reply {

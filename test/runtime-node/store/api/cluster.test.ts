@@ -4,8 +4,8 @@ import { nodeId, type GroupId } from '../../../../core/index.js';
 import type { AdminAnswer, AdminCommand } from '../../../../core/messages/admin.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
 import type { ApiBackend } from '../../../../runtime-node/store/service/backend.js';
-import type { LocalRole } from '../../../../runtime-node/protocol/server-status.js';
-import { recordingLog } from '../../support/recording-log.js';
+import type { LocalRole } from '../../../../runtime-node/store/protocol/server-status.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
 
 let base: string;
 let asked: AdminCommand[];

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { metricRows, type MetricRow } from '../../../../runtime-node/store/rest/metric-rows.js';
-import { renderMetrics } from '../../../../runtime-node/support/exposition.js';
-import { loneServer } from '../../support/lone-server.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { renderMetrics } from '../../../../runtime-node/adapter/support/exposition.js';
+import { loneServer } from '../../adapter/support/lone-server.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 it('a node has a status page for browsers, and its data', async () => {
   const { clientAddress } = await loneServer(join(await temporaryFolder(), '<b>'), {});

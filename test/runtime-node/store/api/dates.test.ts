@@ -11,7 +11,7 @@ import {
   startEmbedded,
 } from '../../../../runtime-node/wavetank.js';
 import { long } from '../../../support/tiers.js';
-import { realNode } from '../../support/real-node.js';
+import { realNode } from '../../adapter/support/real-node.js';
 
 const DAY = new Date('2030-01-31T12:00:00Z');
 const NEXT_DAY = new Date('2030-02-01T12:00:00Z');

@@ -7,9 +7,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { KeyValueCode } from '../../../../core/index.js';
 import { refusal } from '../../../../core/operations/operation.js';
-import type { Api } from '../../../../runtime-node/http/listening.js';
+import type { Api } from '../../../../runtime-node/service/http/listening.js';
 import { createApi, type ApiOptions } from '../../../../runtime-node/store/api.js';
-import { recordingLog } from '../../support/recording-log.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
 import { SOUND_CERT, SOUND_KEY } from './certificates.js';
 import { fakeBackend } from './fake-backend.js';
 import { grpcDriver } from './services/grpc-driver.js';

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
+import { SILENT_LOG } from '../../../../runtime-node/adapter/support/log.js';
 import {
   createClient,
   defineEffect,
@@ -7,9 +7,9 @@ import {
   defineWorkflow,
   startEmbedded,
 } from '../../../../runtime-node/wavetank.js';
-import { realNode } from '../../support/real-node.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
-import { useTurnClock } from '../../support/turn-clock.js';
+import { realNode } from '../../adapter/support/real-node.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
+import { useTurnClock } from '../../adapter/support/turn-clock.js';
 
 function paying(
   run: (key: string, signal: AbortSignal) => Promise<string>,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createClient, defineEntity, startEmbedded } from '../../../../runtime-node/wavetank.js';
-import { realNode } from '../../support/real-node.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { realNode } from '../../adapter/support/real-node.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 const list = defineEntity<unknown[], unknown, number>({
   name: 'list',

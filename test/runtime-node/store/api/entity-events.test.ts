@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { createBrowserClient } from '../../../../runtime-node/browser/index.js';
-import { originOf } from '../../../../runtime-node/http/allowed-origins.js';
+import { originOf } from '../../../../runtime-node/service/http/allowed-origins.js';
 import { createEntityChanges, MAX_WAITING } from '../../../../runtime-node/store/watches/entity-changes.js';
 import { createClient, defineEntity, startEmbedded } from '../../../../runtime-node/wavetank.js';
-import { realNode } from '../../support/real-node.js';
+import { realNode } from '../../adapter/support/real-node.js';
 
 const feed = defineEntity<object, bigint[] | 'destroy' | 'fail', undefined, bigint>({
   name: 'feed',

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { findRoundedNumber } from '../../../../runtime-node/http/exact-numbers.js';
+import { findRoundedNumber } from '../../../../runtime-node/service/http/exact-numbers.js';
 
 it.each([
   '1234567890123456789',

@@ -3,8 +3,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createBrowserClient } from '../../../../runtime-node/browser/index.js';
 import { createClient, defineEntity, startEmbedded } from '../../../../runtime-node/wavetank.js';
-import { loneOptions, loneServer } from '../../support/lone-server.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { loneOptions, loneServer } from '../../adapter/support/lone-server.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 const counter = defineEntity<{ n: number }, null, number>({
   name: 'counter',

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { readBody } from '../../../../runtime-node/store/rest/fields.js';
-import { createLifter, type LargeStrings } from '../../../../runtime-node/http/large-strings.js';
+import { createLifter, type LargeStrings } from '../../../../runtime-node/service/http/large-strings.js';
 import { runs } from '../../../support/tiers.js';
 
 function lift(

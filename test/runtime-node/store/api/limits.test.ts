@@ -7,11 +7,11 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
 import { refusal } from '../../../../core/operations/operation.js';
-import type { ClientLimits } from '../../../../runtime-node/http/limits.js';
+import type { ClientLimits } from '../../../../runtime-node/service/http/limits.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
-import { recordingLog } from '../../support/recording-log.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
 import { fakeBackend } from './fake-backend.js';
-import { useTurnClock } from '../../support/turn-clock.js';
+import { useTurnClock } from '../../adapter/support/turn-clock.js';
 
 const HOST = '127.0.0.1';
 const NOTHING = refusal(KeyValueCode.doesNotExist);

@@ -3,8 +3,8 @@ import { connect, constants } from 'node:http2';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { startServer } from '../../../../runtime-node/index.js';
-import { loneOptions, until } from '../../support/lone-server.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { loneOptions, until } from '../../adapter/support/lone-server.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 async function open() {
   const limits = { maxSingleBodyBytes: 1 << 20 };

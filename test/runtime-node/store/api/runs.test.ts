@@ -10,8 +10,8 @@ import {
   startEmbedded,
   type Flow,
 } from '../../../../runtime-node/wavetank.js';
-import { LONG_TIMEOUT_TUNING as tuning, realNode } from '../../support/real-node.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { LONG_TIMEOUT_TUNING as tuning, realNode } from '../../adapter/support/real-node.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 const HOUR_MS = 3_600_000;
 const LONG_TIMEOUT = { timeout: 60_000 };

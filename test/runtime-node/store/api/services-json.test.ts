@@ -16,7 +16,7 @@ import {
 import { refusalOf } from '../../../../core/operations/operation.js';
 import { HostStopped } from '../../../../runtime-node/index.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
-import { recordingLog } from '../../support/recording-log.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
 import { fakeBackend, OTHER_URL, OWN_URL } from './fake-backend.js';
 
 const TIME = { n: 3, l: 1_790_000_000_001, c: 3 };

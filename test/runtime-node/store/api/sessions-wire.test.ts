@@ -19,7 +19,7 @@ import {
 } from '../../../../core/transactions/calls.js';
 import { HostStopped } from '../../../../runtime-node/index.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
-import { recordingLog } from '../../support/recording-log.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
 import { fakeBackend } from './fake-backend.js';
 import type { Driver, Fields } from './services/driver.js';
 import { grpcDriver } from './services/grpc-driver.js';

@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { createBrowserClient, type BrowserClientOptions } from '../../../../runtime-node/browser/index.js';
-import { MAX_UNREAD_LENGTH } from '../../../../runtime-node/browser/subscriptions.js';
-import { MAX_SUBSCRIPTIONS } from '../../../../runtime-node/protocol/subscription-stream.js';
+import { MAX_UNREAD_LENGTH } from '../../../../runtime-node/store/browser/subscriptions.js';
+import { MAX_SUBSCRIPTIONS } from '../../../../runtime-node/store/protocol/subscription-stream.js';
 import { defineEntity } from '../../../../runtime-node/wavetank.js';
-import { ISSUER, newIssuer } from '../../security/jwts.js';
-import { loneOptions, loneServer, until } from '../../support/lone-server.js';
-import { LONG_TIMEOUT_TUNING } from '../../support/real-node.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { ISSUER, newIssuer } from '../../service/security/jwts.js';
+import { loneOptions, loneServer, until } from '../../adapter/support/lone-server.js';
+import { LONG_TIMEOUT_TUNING } from '../../adapter/support/real-node.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 const ORIGIN = 'https://app.example';
 

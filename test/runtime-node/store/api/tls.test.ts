@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 
 import { StartRefused } from '../../../../runtime-node/index.js';
-import { readTlsIdentity, type TlsFiles } from '../../../../runtime-node/tls/server-certificate.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { readTlsIdentity, type TlsFiles } from '../../../../runtime-node/adapter/tls/server-certificate.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 import { EXPIRED_CERT, OTHER_KEY, PFX_PASSPHRASE, SOUND_CERT, SOUND_KEY, SOUND_PFX } from './certificates.js';
 
 const NOW = Date.UTC(2030, 0, 1);

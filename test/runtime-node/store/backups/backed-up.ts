@@ -7,8 +7,8 @@ import type { BackupInfo } from '../../../../runtime-node/store/backups/info.js'
 import type { BackupOptions } from '../../../../runtime-node/store/backups/options.js';
 import { createClient, type WavetankClient } from '../../../../runtime-node/client/index.js';
 import type { Server, ServerOptions } from '../../../../runtime-node/index.js';
-import { loneServer } from '../../support/lone-server.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { loneServer } from '../../adapter/support/lone-server.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 export interface Answer<Body> {
   readonly status: number;

@@ -6,7 +6,7 @@ import { leastRevisionAbove, revisionOfSeed } from '../../../../core/backup/leas
 import { defineEntity } from '../../../../core/index.js';
 import { NOTHING_REMOVED } from '../../../../core/partition/dead/removed.js';
 import type { ApplicationClient } from '../../../../runtime-node/client/index.js';
-import { failureOf } from '../../client/support.js';
+import { failureOf } from '../client/support.js';
 import { backedUp, startNode, told, type TestNode } from './backed-up.js';
 
 const diary = defineEntity<{ count: number }, string, number, string>({

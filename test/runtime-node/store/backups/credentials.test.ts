@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { openStore } from '../../../../runtime-node/store/backups/store.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 import { mockS3, type MockS3 } from './mock-s3.js';
 
 const { signal } = new AbortController();

@@ -11,8 +11,8 @@ import { createClient, type WavetankClient } from '../../../../runtime-node/clie
 import { openRecovery } from '../../../../runtime-node/store/recovery/recovery.js';
 import { freePorts } from '../../../support/free-ports.js';
 import { wavetank } from '../ranges/cluster.js';
-import { until } from '../../support/lone-server.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { until } from '../../adapter/support/lone-server.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 import { restored, startNode, type TestNode } from './backed-up.js';
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `users/${10 + i}`);

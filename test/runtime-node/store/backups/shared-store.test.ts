@@ -10,7 +10,7 @@ import { chooseChain } from '../../../../core/backup/choose-chain.js';
 import { restore } from '../../../../runtime-node/store/backups/restore.js';
 import { openStore } from '../../../../runtime-node/store/backups/store.js';
 import { until } from '../api/services/start.js';
-import { recordingLog } from '../../support/recording-log.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
 import { backedUp, restored } from './backed-up.js';
 import { mockS3, refuse } from './mock-s3.js';
 

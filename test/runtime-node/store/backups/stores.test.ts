@@ -10,7 +10,7 @@ import { s3LocationOf } from '../../../../runtime-node/store/backups/options.js'
 import { regionOf } from '../../../../runtime-node/store/backups/s3-credentials.js';
 import { openStore, storeOver } from '../../../../runtime-node/store/backups/store.js';
 import { addBackup } from '../../../core/backup/made-up.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 import { backedUp, told } from './backed-up.js';
 import { mockS3, refuse } from './mock-s3.js';
 

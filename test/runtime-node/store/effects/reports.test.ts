@@ -3,7 +3,7 @@ import type { EffectAttempt } from '../../../../core/actors/entities/courier-sta
 import { KeyValueCode, type ClientAnswer } from '../../../../core/index.js';
 import { refusal } from '../../../../core/operations/operation.js';
 import { createReports } from '../../../../runtime-node/store/effects/reports.js';
-import { until } from '../../support/lone-server.js';
+import { until } from '../../adapter/support/lone-server.js';
 
 const ATTEMPT = { key: 'order', id: '1', effect: 'pay', input: new Uint8Array(0) } as EffectAttempt;
 const RESULT = new Uint8Array(10_000);

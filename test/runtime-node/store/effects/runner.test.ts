@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { MAX_ENTITY_BYTES } from '../../../../core/machine/entity.js';
-import { perform } from '../../../../runtime-node/host/effect-executor.js';
+import { perform } from '../../../../runtime-node/adapter/host/effect-executor.js';
 import { MAX_LACKING } from '../../../../runtime-node/store/effects/runner.js';
 import {
   createClient,
@@ -9,9 +9,9 @@ import {
   defineWorkflow,
   startEmbedded,
 } from '../../../../runtime-node/wavetank.js';
-import { loneServer, UNHURRIED, until } from '../../support/lone-server.js';
-import { recordingLog } from '../../support/recording-log.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { loneServer, UNHURRIED, until } from '../../adapter/support/lone-server.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 function effectOf(run: (input: unknown, attempt: { signal: AbortSignal }) => Promise<unknown>, name = 'pay') {
   return defineEffect({

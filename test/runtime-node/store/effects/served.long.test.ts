@@ -18,8 +18,8 @@ import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { createClient, defineWorkflow } from '../../../../runtime-node/wavetank.js';
 import { freePortsInARow } from '../../../support/free-ports.js';
 import { MAIN } from '../../../integration/real-cluster.js';
-import { until } from '../../support/lone-server.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { until } from '../../adapter/support/lone-server.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 /** The input of the effect is the name of what it does. Each attempt appends `NAME PID` to the file `began`. */
 const SYSTEM = `

@@ -6,8 +6,8 @@ import {
   type EmbeddedNode,
   type EmbeddedOptions,
 } from '../../../../runtime-node/embedded/index.js';
-import { failureOf } from '../../client/support.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { failureOf } from '../client/support.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 import { long } from '../../../support/tiers.js';
 
 async function embedded(options: EmbeddedOptions = {}): Promise<EmbeddedNode> {

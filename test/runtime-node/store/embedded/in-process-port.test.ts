@@ -2,11 +2,11 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
 import { refusal } from '../../../../core/operations/operation.js';
-import { clientOver, type WavetankClient } from '../../../../runtime-node/client/client.js';
+import { clientOver, type WavetankClient } from '../../../../runtime-node/store/client/client.js';
 import { createInProcessPort } from '../../../../runtime-node/store/embedded/in-process-port.js';
 import { HostStopped } from '../../../../runtime-node/index.js';
-import { failureOf } from '../../client/support.js';
-import { useTurnClock } from '../../support/turn-clock.js';
+import { failureOf } from '../client/support.js';
+import { useTurnClock } from '../../adapter/support/turn-clock.js';
 
 interface Setup {
   readonly client: WavetankClient;

@@ -5,15 +5,15 @@ import { onTestFinished } from 'vitest';
 
 import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
 import { refusal } from '../../../../core/operations/operation.js';
-import type { ClientLimits } from '../../../../runtime-node/http/limits.js';
-import type { Api } from '../../../../runtime-node/http/listening.js';
+import type { ClientLimits } from '../../../../runtime-node/service/http/limits.js';
+import type { Api } from '../../../../runtime-node/service/http/listening.js';
 import { createApi } from '../../../../runtime-node/store/api.js';
 import type { ApiBackend } from '../../../../runtime-node/store/service/backend.js';
 import { fakeBackend } from '../api/fake-backend.js';
 import type { Fields } from '../api/services/driver.js';
 import { decodeWhole, methodNamed } from '../api/services/grpc-driver.js';
-import { NEVER_OVERLOADED } from '../../support/lone-server.js';
-import { recordingLog } from '../../support/recording-log.js';
+import { NEVER_OVERLOADED } from '../../adapter/support/lone-server.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
 
 export interface GrpcFake {
   readonly api: Api;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { adaptBacklog, resizeBacklog } from '../../../../runtime-node/http/backlog.js';
+import { adaptBacklog, resizeBacklog } from '../../../../runtime-node/service/http/backlog.js';
 
 it('the queue is short only while dead connections come in a row', () => {
   vi.useFakeTimers();

@@ -7,10 +7,10 @@ import {
   connectionName,
   createConnections,
   type Connections,
-} from '../../../../runtime-node/http/connections.js';
-import { connectionsWithin, descriptorLimit } from '../../../../runtime-node/http/descriptors.js';
-import { withinHeap } from '../../../../runtime-node/http/heap.js';
-import { DEFAULT_CLIENT_LIMITS } from '../../../../runtime-node/http/limits.js';
+} from '../../../../runtime-node/service/http/connections.js';
+import { connectionsWithin, descriptorLimit } from '../../../../runtime-node/service/http/descriptors.js';
+import { withinHeap } from '../../../../runtime-node/service/http/heap.js';
+import { DEFAULT_CLIENT_LIMITS } from '../../../../runtime-node/service/http/limits.js';
 
 let ports = 0;
 

@@ -2,8 +2,8 @@
 
 import { beforeEach, expect, it, vi } from 'vitest';
 
-import { DelayGate, type DelayGateOptions } from '../../../../runtime-node/http/delay-gate.js';
-import { useVirtualTimers, type VirtualTimers } from '../../support/virtual-timers.js';
+import { DelayGate, type DelayGateOptions } from '../../../../runtime-node/service/http/delay-gate.js';
+import { useVirtualTimers, type VirtualTimers } from '../../adapter/support/virtual-timers.js';
 
 let timers: VirtualTimers;
 beforeEach(() => void (timers = useVirtualTimers()));

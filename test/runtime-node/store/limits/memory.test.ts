@@ -1,10 +1,10 @@
 import { getHeapStatistics } from 'node:v8';
 import { expect, it } from 'vitest';
 import { DEFAULT_TUNING } from '../../../../core/settings/tuning.js';
-import { limitsWithin, responseRowsWithin } from '../../../../runtime-node/http/heap.js';
-import { watchSettingsOf } from '../../../../runtime-node/http/watch-limits.js';
+import { limitsWithin, responseRowsWithin } from '../../../../runtime-node/service/http/heap.js';
+import { watchSettingsOf } from '../../../../runtime-node/service/http/watch-limits.js';
 import { sharesWithin, tuningWithin } from '../../../../runtime-node/store/memory.js';
-import { memoryLimit } from '../../../../runtime-node/support/memory-limit.js';
+import { memoryLimit } from '../../../../runtime-node/adapter/support/memory-limit.js';
 
 it('the lowest limit counts', () => {
   expect(memoryLimit(300e6)).toBe(300e6);

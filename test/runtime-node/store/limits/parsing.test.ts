@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { limitsWithin } from '../../../../runtime-node/http/heap.js';
-import { parsedJsonBytes } from '../../../../runtime-node/http/json-size.js';
-import { createLifter } from '../../../../runtime-node/http/large-strings.js';
-import { createParsing, ELEMENT_BYTES, ROW_BYTES } from '../../../../runtime-node/http/parsing.js';
+import { limitsWithin } from '../../../../runtime-node/service/http/heap.js';
+import { parsedJsonBytes } from '../../../../runtime-node/service/http/json-size.js';
+import { createLifter } from '../../../../runtime-node/service/http/large-strings.js';
+import { createParsing, ELEMENT_BYTES, ROW_BYTES } from '../../../../runtime-node/service/http/parsing.js';
 import { decodedBytes } from '../../../../runtime-node/store/grpc/message-size.js';
 import { loadSchema } from '../../../../runtime-node/store/grpc/schema.js';
 

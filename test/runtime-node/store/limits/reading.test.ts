@@ -1,9 +1,9 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { KeyValueCode, ZERO_TIMESTAMP, type ClientAnswer, type ClientCall } from '../../../../core/index.js';
 import { refusal } from '../../../../core/operations/operation.js';
-import { piecesOfJson } from '../../../../runtime-node/http/json-pieces.js';
-import { createReading } from '../../../../runtime-node/http/reading.js';
-import { createTurns } from '../../../../runtime-node/http/turns.js';
+import { piecesOfJson } from '../../../../runtime-node/service/http/json-pieces.js';
+import { createReading } from '../../../../runtime-node/service/http/reading.js';
+import { createTurns } from '../../../../runtime-node/service/http/turns.js';
 import { listJson, valueJson } from '../../../../runtime-node/store/rest/answers/parts.js';
 import { readBody } from '../../../../runtime-node/store/rest/fields.js';
 import { doBatch } from '../../../../runtime-node/store/service/calls/batch.js';

@@ -1,8 +1,12 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { openLimits } from '../../../../runtime-node/http/client-port.js';
-import { createTransfers, MIN_MOVED_BYTES, type Transfers } from '../../../../runtime-node/http/transfers.js';
-import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
+import { openLimits } from '../../../../runtime-node/service/http/client-port.js';
+import {
+  createTransfers,
+  MIN_MOVED_BYTES,
+  type Transfers,
+} from '../../../../runtime-node/service/http/transfers.js';
+import { SILENT_LOG } from '../../../../runtime-node/adapter/support/log.js';
 
 const TIMEOUT_MS = 1_000;
 const MAX_BYTES = 10 << 20;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { createTurns, type Turns } from '../../../../runtime-node/http/turns.js';
+import { createTurns, type Turns } from '../../../../runtime-node/service/http/turns.js';
 import { runs } from '../../../support/tiers.js';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

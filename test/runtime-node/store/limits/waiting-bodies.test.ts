@@ -3,11 +3,11 @@ import { request } from 'node:http';
 import type { Socket } from 'node:net';
 import { fastify } from 'fastify';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { acceptJsonBodies } from '../../../../runtime-node/http/body.js';
-import { openLimits } from '../../../../runtime-node/http/client-port.js';
+import { acceptJsonBodies } from '../../../../runtime-node/service/http/body.js';
+import { openLimits } from '../../../../runtime-node/service/http/client-port.js';
 import { data } from '../../../../runtime-node/store/endpoints/endpoint.js';
-import { collectAll } from '../../../../runtime-node/support/garbage-collection.js';
-import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
+import { collectAll } from '../../../../runtime-node/adapter/support/garbage-collection.js';
+import { SILENT_LOG } from '../../../../runtime-node/adapter/support/log.js';
 
 it('a small body waits for room, and is dropped if its client has gone by then', async () => {
   const limits = openLimits({ maxParsedBytes: 1 << 20 }, SILENT_LOG);

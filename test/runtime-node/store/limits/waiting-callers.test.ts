@@ -2,7 +2,7 @@
 
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { DelayGate } from '../../../../runtime-node/http/delay-gate.js';
+import { DelayGate } from '../../../../runtime-node/service/http/delay-gate.js';
 
 const CAPACITY = 4;
 const LONGEST_WAIT_MS = 25_000;

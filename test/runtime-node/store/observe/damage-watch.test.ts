@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 
 import { watchDamage } from '../../../../runtime-node/store/observe/damage-watch.js';
-import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
+import { SILENT_LOG } from '../../../../runtime-node/adapter/support/log.js';
 import { startReadyNode } from '../../../core/node/support.js';
 
 it('a shrinking list of damage is one error, and the machine hears of a damaged manifest until it is repaired', async () => {

@@ -2,9 +2,9 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 
 import { DEFAULT_NODE_OPTIONS, monotonicMs, nodeId } from '../../../../core/index.js';
 import type { NodeState } from '../../../../core/node/state.js';
-import { createDiskForecast } from '../../../../runtime-node/host/disk-forecast.js';
-import { gauge, renderMetrics } from '../../../../runtime-node/support/exposition.js';
-import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
+import { createDiskForecast } from '../../../../runtime-node/adapter/host/disk-forecast.js';
+import { gauge, renderMetrics } from '../../../../runtime-node/adapter/support/exposition.js';
+import { SILENT_LOG } from '../../../../runtime-node/adapter/support/log.js';
 import { watchStall, whyStalled } from '../../../../runtime-node/store/observe/stall-watch.js';
 
 const [MINUTE, HOUR, GB] = [60_000, 3_600_000, 1e9];

@@ -4,11 +4,11 @@ import { KeyValueCode, nodeId, ScriptCode, wallMs, type Operation } from '../../
 import { refusal, refusalOf } from '../../../../core/operations/operation.js';
 import { SessionCode } from '../../../../core/transactions/calls.js';
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
-import { renderMetrics } from '../../../../runtime-node/support/exposition.js';
+import { renderMetrics } from '../../../../runtime-node/adapter/support/exposition.js';
 import { createRequestMetrics } from '../../../../runtime-node/store/observe/request-metrics.js';
 import { createTransactionMetrics } from '../../../../runtime-node/store/observe/transaction-metrics.js';
-import { clientOf } from '../../client/support.js';
-import { realNode } from '../../support/real-node.js';
+import { clientOf } from '../client/support.js';
+import { realNode } from '../../adapter/support/real-node.js';
 
 describe('the text for Prometheus', () => {
   it('has a help, a type and the samples of each family, with what is special escaped', () => {

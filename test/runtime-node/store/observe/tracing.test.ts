@@ -11,9 +11,9 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { chooseTracing } from '../../../../runtime-node/cli/cluster/tracing-flags.js';
 import { codecs } from '../grpc/grpc-fake.js';
-import { loneServer, until } from '../../support/lone-server.js';
-import { recordingLog } from '../../support/recording-log.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { loneServer, until } from '../../adapter/support/lone-server.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 /** The fields of OTLP's request that the tests read. */
 const REQUEST = protobuf

@@ -15,8 +15,8 @@ import { readAllRows, type AskPage } from '../../../../runtime-node/store/servic
 import { leave } from '../../../../runtime-node/store/service/leave.js';
 import type { RangeService } from '../../../../runtime-node/store/ranges/service.js';
 import { fakeBackend } from '../api/fake-backend.js';
-import { clientOf, failureOf } from '../../client/support.js';
-import { deadEndpoint, fakeNode } from '../../support/fake-node.js';
+import { clientOf, failureOf } from '../client/support.js';
+import { deadEndpoint, fakeNode } from '../../adapter/support/fake-node.js';
 
 const SPLIT = { success: true, status: 'Succeeded' };
 const notLeader = (leaderUrl: string | null) => ({ success: false, status: 'NotLeader', leaderUrl });

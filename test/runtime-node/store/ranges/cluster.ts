@@ -13,7 +13,7 @@ import { freePorts } from '../../../support/free-ports.js';
 import type { Fields } from '../api/services/driver.js';
 import { decodeWhole, methodNamed, toFields, toMessage } from '../api/services/grpc-driver.js';
 import { startService, until, type Service } from '../api/services/start.js';
-import { recordingLog, type RecordingLog } from '../../support/recording-log.js';
+import { recordingLog, type RecordingLog } from '../../adapter/support/recording-log.js';
 
 export const ADMIN_KEY = 'an admin key that is only used in tests';
 export const POOL = 2;

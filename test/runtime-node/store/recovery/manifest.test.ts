@@ -9,8 +9,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { DEFAULT_NODE_OPTIONS } from '../../../../core/index.js';
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
-import { rebuildDatabase } from '../../../../runtime-node/storage/leveldb-rebuild.js';
-import { LEVELDB } from '../../../../runtime-node/storage/leveldb.js';
+import { rebuildDatabase } from '../../../../runtime-node/adapter/storage/leveldb-rebuild.js';
+import { LEVELDB } from '../../../../runtime-node/adapter/storage/leveldb.js';
 import { openRecovery } from '../../../../runtime-node/store/recovery/recovery.js';
 
 const root = fs.mkdtempSync(join(tmpdir(), 'wavetank-manifest-'));

@@ -16,7 +16,7 @@ import { createClient } from '../../../../runtime-node/client/index.js';
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
 import { openRecovery } from '../../../../runtime-node/store/recovery/recovery.js';
 import { createRealCluster, type RealCluster } from '../../../integration/real-cluster.js';
-import { until } from '../../support/lone-server.js';
+import { until } from '../../adapter/support/lone-server.js';
 
 const MAIN = fileURLToPath(new URL('../../../../dist/runtime-node/cli/main.js', import.meta.url));
 const FORMAT_2 = fileURLToPath(new URL('../storage/format-2', import.meta.url));

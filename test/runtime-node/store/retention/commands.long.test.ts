@@ -7,11 +7,11 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { createClient } from '../../../../runtime-node/client/index.js';
 import type { ServerOptions } from '../../../../runtime-node/index.js';
-import type { PoliciesAnswer } from '../../../../runtime-node/protocol/retention-answers.js';
+import type { PoliciesAnswer } from '../../../../runtime-node/store/protocol/retention-answers.js';
 import { createRealCluster } from '../../../integration/real-cluster.js';
 import { run } from '../../../upgrades/program.js';
-import { loneServer, until } from '../../support/lone-server.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { loneServer, until } from '../../adapter/support/lone-server.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 import { filesIn, holds } from './folders.js';
 
 const MB = 1_000_000;

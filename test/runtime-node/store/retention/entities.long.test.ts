@@ -9,7 +9,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { createClient, defineEntity, defineWorkflow } from '../../../../runtime-node/wavetank.js';
 import { createRealCluster, MAIN } from '../../../integration/real-cluster.js';
 import { run } from '../../../upgrades/program.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 import { holds } from './folders.js';
 
 const LONG_TIMEOUT = { timeout: 120_000 };

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { defineWorkflow, type ClientCall, type Flow } from '../../../../core/index.js';
 import { eraseKey } from '../../../../runtime-node/store/retention/erase.js';
 import { startApplication } from '../../../core/node/application.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 const check = defineWorkflow({ name: 'check', run: ({ receive }: Flow, _: null) => receive(60_000) });
 const order = defineWorkflow({ name: 'order', run: ({ child }: Flow) => child(check.of('1'), null) });

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { afterAll, describe, expect, it } from 'vitest';
 
-import { createSupervisor, createTrust } from '../../../../runtime-node/host/supervisor.js';
+import { createSupervisor, createTrust } from '../../../../runtime-node/adapter/host/supervisor.js';
 import { createAuthorizer } from '../../../../runtime-node/store/service/authorizer.js';
 import { MAX_SEARCHED } from '../../../../runtime-node/store/service/entity-access.js';
 import { createClient, defineEntity, startEmbedded, type Caller } from '../../../../runtime-node/wavetank.js';
-import { realNode } from '../../support/real-node.js';
-import { ISSUER, newIssuer } from '../../security/jwts.js';
-import { AUTHORITY, startSecureNode } from '../../security/secure-node.js';
+import { realNode } from '../../adapter/support/real-node.js';
+import { ISSUER, newIssuer } from '../../service/security/jwts.js';
+import { AUTHORITY, startSecureNode } from '../../service/security/secure-node.js';
 
 type Message = { members: string[] } | 'who' | 'destroy';
 

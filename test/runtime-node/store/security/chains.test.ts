@@ -10,7 +10,7 @@ import * as x509 from '@peculiar/x509';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { readTlsIdentity } from '../../../../runtime-node/tls/server-certificate.js';
+import { readTlsIdentity } from '../../../../runtime-node/adapter/tls/server-certificate.js';
 import { createClient } from '../../../../runtime-node/client/index.js';
 import {
   issue,
@@ -18,11 +18,11 @@ import {
   issueForNode,
   validFor,
   type Issued,
-} from '../../../../runtime-node/tls/issue.js';
-import { readCertificates, readPrivateKey } from '../../../../runtime-node/tls/pem-files.js';
+} from '../../../../runtime-node/adapter/tls/issue.js';
+import { readCertificates, readPrivateKey } from '../../../../runtime-node/adapter/tls/pem-files.js';
 import { PFX_PASSPHRASE, SOUND_PFX } from '../api/certificates.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
-import { HOSTS, startSecureNode, writeFiles, writeIssued, YEAR } from '../../security/secure-node.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
+import { HOSTS, startSecureNode, writeFiles, writeIssued, YEAR } from '../../service/security/secure-node.js';
 
 const authority = (name: string, by: Issued | undefined, days: number) =>
   issue(name, by, validFor(days), [new x509.BasicConstraintsExtension(true, undefined, true)]);

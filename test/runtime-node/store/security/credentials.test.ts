@@ -10,8 +10,8 @@ import { status } from '@grpc/grpc-js';
 import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest';
 
 import { changeMembers, createClient, listMembers } from '../../../../runtime-node/index.js';
-import { issueForClient, issueForNode } from '../../../../runtime-node/tls/issue.js';
-import { until } from '../../support/lone-server.js';
+import { issueForClient, issueForNode } from '../../../../runtime-node/adapter/tls/issue.js';
+import { until } from '../../adapter/support/lone-server.js';
 import {
   accessJson,
   AUTHORITY,
@@ -25,7 +25,7 @@ import {
   writeIssued,
   YEAR,
   type Who,
-} from '../../security/secure-node.js';
+} from '../../service/security/secure-node.js';
 
 const node = await startSecureNode({ alice: ['monitoring:read', 'members:read'], bob: [] });
 afterAll(() => node.stop());

@@ -8,8 +8,8 @@ import { readFileSync } from 'node:fs';
 import { status } from '@grpc/grpc-js';
 import { afterAll, describe, expect, it } from 'vitest';
 
-import { until } from '../../support/lone-server.js';
-import { counter, startSecureNode } from '../../security/secure-node.js';
+import { until } from '../../adapter/support/lone-server.js';
+import { counter, startSecureNode } from '../../service/security/secure-node.js';
 
 const APP = ['keys:*:app/', 'scripts:run'];
 const node = await startSecureNode({

@@ -10,17 +10,17 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { createHostGate } from '../../../../runtime-node/http/foreign-pages.js';
+import { createHostGate } from '../../../../runtime-node/service/http/foreign-pages.js';
 import { startMachineServer } from '../../../../runtime-node/index.js';
-import { createViewServer } from '../../../../runtime-node/page/view-server.js';
-import { openSecurity, type SecuredNode } from '../../../../runtime-node/security/security.js';
+import { createViewServer } from '../../../../runtime-node/tools/page/view-server.js';
+import { openSecurity, type SecuredNode } from '../../../../runtime-node/service/security/security.js';
 import { ENDPOINTS, GRPC_METHODS } from '../../../../runtime-node/store/endpoints/table.js';
-import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
-import { issueForNode } from '../../../../runtime-node/tls/issue.js';
+import { SILENT_LOG } from '../../../../runtime-node/adapter/support/log.js';
+import { issueForNode } from '../../../../runtime-node/adapter/tls/issue.js';
 import { defineReplicated } from '../../../../runtime-node/wavetank.js';
-import { AUTHORITY, tokenOf, writeFiles, writeIssued, YEAR } from '../../security/secure-node.js';
-import { ANY_PORT, loneOptions, loneServer } from '../../support/lone-server.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { AUTHORITY, tokenOf, writeFiles, writeIssued, YEAR } from '../../service/security/secure-node.js';
+import { ANY_PORT, loneOptions, loneServer } from '../../adapter/support/lone-server.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 const [OWN, FOREIGN] = ['db.example:2070', 'rebound.example:2070'];
 const allowedHosts = ['db.example'];

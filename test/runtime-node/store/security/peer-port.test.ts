@@ -8,13 +8,13 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { nodeId } from '../../../../core/index.js';
 import { openTransport, type NodeAuth } from '../../../../runtime-node/index.js';
-import { issueForClient, issueForNode, type Issued } from '../../../../runtime-node/tls/issue.js';
-import { peerPortTls } from '../../../../runtime-node/tls/port-tls.js';
-import { reloading } from '../../../../runtime-node/tls/reloading.js';
-import { ANY_PORT, until } from '../../support/lone-server.js';
-import { recordingLog } from '../../support/recording-log.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
-import { linesCodec } from '../../support/text-codec.js';
+import { issueForClient, issueForNode, type Issued } from '../../../../runtime-node/adapter/tls/issue.js';
+import { peerPortTls } from '../../../../runtime-node/adapter/tls/port-tls.js';
+import { reloading } from '../../../../runtime-node/adapter/tls/reloading.js';
+import { ANY_PORT, until } from '../../adapter/support/lone-server.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
+import { linesCodec } from '../../adapter/support/text-codec.js';
 import {
   AUTHORITY,
   certificateOf,
@@ -22,8 +22,8 @@ import {
   PAST,
   writeIssued,
   YEAR,
-} from '../../security/secure-node.js';
-import { useTurnClock } from '../../support/turn-clock.js';
+} from '../../service/security/secure-node.js';
+import { useTurnClock } from '../../adapter/support/turn-clock.js';
 
 const ofNode = (node: number, authority = AUTHORITY, validity = YEAR) =>
   issueForNode(authority, node, [], validity);

@@ -5,11 +5,11 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { FastifyInstance } from 'fastify';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 
-import { Server, status } from '../../../../runtime-node/libraries/grpc.js';
-import { ALL_ACTIONS, type Action } from '../../../../runtime-node/security/permissions.js';
+import { Server, status } from '../../../../runtime-node/adapter/libraries/grpc.js';
+import { ALL_ACTIONS, type Action } from '../../../../runtime-node/service/security/permissions.js';
 import { METHODS, turnBytes, withUsual, type Fields, type ServicePath } from '../api/services/driver.js';
 import { toMessage } from '../api/services/grpc-driver.js';
-import { fetchAs, startSecureNode, type Who } from '../../security/secure-node.js';
+import { fetchAs, startSecureNode, type Who } from '../../service/security/secure-node.js';
 import { ENDPOINTS, GRPC_METHODS } from '../../../../runtime-node/store/endpoints/table.js';
 import { ROUTE_FIELDS, type FieldNames } from '../../../../runtime-node/store/rest/route-fields.generated.js';
 

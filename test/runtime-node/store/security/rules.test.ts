@@ -7,26 +7,26 @@ import fc from 'fast-check';
 import { fastify } from 'fastify';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { formatAccessFile, parseAccessFile } from '../../../../runtime-node/security/access-file.js';
-import { rulesOf } from '../../../../runtime-node/security/access-rules.js';
-import { openAudit } from '../../../../runtime-node/security/audit.js';
-import { BadAccessFile } from '../../../../runtime-node/security/access-json.js';
-import { createGate, type Caller, type Gate } from '../../../../runtime-node/security/gate.js';
-import { guardRoutes } from '../../../../runtime-node/security/http-guard.js';
+import { formatAccessFile, parseAccessFile } from '../../../../runtime-node/service/security/access-file.js';
+import { rulesOf } from '../../../../runtime-node/service/security/access-rules.js';
+import { openAudit } from '../../../../runtime-node/service/security/audit.js';
+import { BadAccessFile } from '../../../../runtime-node/service/security/access-json.js';
+import { createGate, type Caller, type Gate } from '../../../../runtime-node/service/security/gate.js';
+import { guardRoutes } from '../../../../runtime-node/service/security/http-guard.js';
 import { checkOperation } from '../../../../runtime-node/store/service/operation-needs.js';
 import {
   allows,
   grantsOf,
   parsePermission,
   type Permission,
-} from '../../../../runtime-node/security/permissions.js';
-import { reloading } from '../../../../runtime-node/tls/reloading.js';
-import { warningsOf } from '../../../../runtime-node/security/report.js';
-import { openSecurity, type SecuredNode } from '../../../../runtime-node/security/security.js';
-import { ANY_PORT } from '../../support/lone-server.js';
-import { recordingLog } from '../../support/recording-log.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
-import { accessJson, AUTHORITY, tokenOf, writeFiles, YEAR } from '../../security/secure-node.js';
+} from '../../../../runtime-node/service/security/permissions.js';
+import { reloading } from '../../../../runtime-node/adapter/tls/reloading.js';
+import { warningsOf } from '../../../../runtime-node/service/security/report.js';
+import { openSecurity, type SecuredNode } from '../../../../runtime-node/service/security/security.js';
+import { ANY_PORT } from '../../adapter/support/lone-server.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
+import { accessJson, AUTHORITY, tokenOf, writeFiles, YEAR } from '../../service/security/secure-node.js';
 import { runs } from '../../../support/tiers.js';
 import { GRPC_METHODS } from '../../../../runtime-node/store/endpoints/table.js';
 

@@ -9,16 +9,16 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { backupKeysOf } from '../../../../runtime-node/cli/cluster/backup-keys.js';
 import { nodeAuthOf } from '../../../../runtime-node/cli/cluster/security-flags.js';
-import { readAdminKeys } from '../../../../runtime-node/security/admin-keys.js';
+import { readAdminKeys } from '../../../../runtime-node/service/security/admin-keys.js';
 import { restore } from '../../../../runtime-node/store/backups/restore.js';
 import { openStore } from '../../../../runtime-node/store/backups/store.js';
 import { chainOf } from '../../../../core/backup/catalog.js';
-import { secretsIn } from '../../../../runtime-node/support/secret-file.js';
-import { handshakeOf, type Handshake } from '../../../../runtime-node/transport/node-auth.js';
-import { createListener, dial } from '../../../../runtime-node/transport/sockets.js';
+import { secretsIn } from '../../../../runtime-node/adapter/support/secret-file.js';
+import { handshakeOf, type Handshake } from '../../../../runtime-node/adapter/transport/node-auth.js';
+import { createListener, dial } from '../../../../runtime-node/adapter/transport/sockets.js';
 import { defined } from '../../../support/defined.js';
 import { backedUp } from '../backups/backed-up.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 const KEY = '6f1c9a0e5b7d4c3fa2e8b1d09c7f4e35';
 const TITLE = 'backup keys of production, newest first';

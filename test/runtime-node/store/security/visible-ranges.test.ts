@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { keySpaceOf } from '../../../../core/keys/partition-of-key.js';
-import type { KeySpaceRanges } from '../../../../runtime-node/protocol/range-answers.js';
+import type { KeySpaceRanges } from '../../../../runtime-node/store/protocol/range-answers.js';
 import { visibleRanges } from '../../../../runtime-node/store/service/visible-ranges.js';
-import { startSecureNode } from '../../security/secure-node.js';
+import { startSecureNode } from '../../service/security/secure-node.js';
 
 it('REST and gRPC show a split key only to users who may use it, or who manage ranges', async () => {
   const node = await startSecureNode({

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { explainFailure, MAX_RECORDED_EVENTS } from '../../../../runtime-node/simulator/sweep/explain.js';
+import { explainFailure, MAX_RECORDED_EVENTS } from '../../../../runtime-node/service/sweep/explain.js';
 import { keyValueSystem, run, scenarioOf } from '../../../../sim/index.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
 

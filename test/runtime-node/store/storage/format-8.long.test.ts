@@ -11,10 +11,10 @@ import { Level } from 'level';
 import { expect, it } from 'vitest';
 
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
-import { readLogIdentity } from '../../../../runtime-node/storage/log-folder.js';
-import { readIdentity } from '../../../../runtime-node/storage/identity.js';
-import { recordFilesIn } from '../../../../runtime-node/storage/record-files.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { readLogIdentity } from '../../../../runtime-node/adapter/storage/log-folder.js';
+import { readIdentity } from '../../../../runtime-node/adapter/storage/identity.js';
+import { recordFilesIn } from '../../../../runtime-node/adapter/storage/record-files.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
 const valueOf = (i: number): string => `value ${i}`.padEnd(i % 8 === 0 ? 600 : 0, '.');
 

@@ -15,12 +15,12 @@ import { isStateKey } from '../../../../core/actors/background-writer/journal.js
 import type { Stored } from '../../../../core/messages/disk.js';
 import { CLUSTER_VERSION_RECORD } from '../../../../core/versions/cluster-version.js';
 import { decodeStored, encodeStored } from '../../../../core/wire/records/stored.js';
-import { openStorage } from '../../../../runtime-node/storage/open.js';
+import { openStorage } from '../../../../runtime-node/adapter/storage/open.js';
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
-import { textCodec } from '../../support/text-codec.js';
-import { cacheLogIdentity } from '../../../../runtime-node/storage/log-folder.js';
-import { IDENTITY_KEY, sealRecord } from '../../../../runtime-node/storage/record.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
+import { textCodec } from '../../adapter/support/text-codec.js';
+import { cacheLogIdentity } from '../../../../runtime-node/adapter/storage/log-folder.js';
+import { IDENTITY_KEY, sealRecord } from '../../../../runtime-node/adapter/storage/record.js';
 
 const WRITTEN = fileURLToPath(new URL('format-2', import.meta.url));
 

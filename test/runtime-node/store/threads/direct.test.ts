@@ -12,8 +12,8 @@ import { nameIn } from '../../../../core/operations/operation-table.js';
 import { refusalOf } from '../../../../core/operations/operation.js';
 import { mapIn } from '../../../../core/placement/partition-map.js';
 import { routeOperation } from '../../../../core/placement/routing.js';
-import type { ClientLimits } from '../../../../runtime-node/http/limits.js';
-import type { Caller } from '../../../../runtime-node/security/gate.js';
+import type { ClientLimits } from '../../../../runtime-node/service/http/limits.js';
+import type { Caller } from '../../../../runtime-node/service/security/gate.js';
 import { envelopesOf, itemKinds } from '../../../../runtime-node/store/grpc/item-kinds.js';
 import type { Message } from '../../../../runtime-node/store/grpc/messages/reader.js';
 import { createRequestMetrics } from '../../../../runtime-node/store/observe/request-metrics.js';
@@ -23,7 +23,7 @@ import type { DirectLink } from '../../../../runtime-node/store/threads/direct-l
 import { serveDirect } from '../../../../runtime-node/store/threads/direct-worker.js';
 import { createDirect } from '../../../../runtime-node/store/threads/direct.js';
 import { fakeBackend } from '../api/fake-backend.js';
-import { recordingLog } from '../../support/recording-log.js';
+import { recordingLog } from '../../adapter/support/recording-log.js';
 
 const KEYS = '/KeyValuer/BatchClientKeyValueRequests';
 const LOCKS = '/Locker/BatchClientLockRequests';

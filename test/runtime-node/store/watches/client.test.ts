@@ -4,7 +4,7 @@ import { createClient, type Watch } from '../../../../runtime-node/client/index.
 import { startEmbedded, type EmbeddedOptions } from '../../../../runtime-node/embedded/index.js';
 import { startService } from '../api/services/start.js';
 import { defined } from '../../../support/defined.js';
-import { temporaryFolder } from '../../support/temporary-folder.js';
+import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 import { watchedNode } from './protocols.js';
 
 async function take(watch: Watch, count: number): Promise<readonly string[]> {

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { positionsIn } from '../../../../runtime-node/store/rest/event-source.js';
-import { BadRequest } from '../../../../runtime-node/support/problem.js';
+import { BadRequest } from '../../../../runtime-node/adapter/support/problem.js';
 import { createClient } from '../../../../runtime-node/client/index.js';
-import { realNode } from '../../support/real-node.js';
+import { realNode } from '../../adapter/support/real-node.js';
 
 /** The events of a GET, as a browser reads them. */
 async function* events(url: string, lastId?: string) {

@@ -6,22 +6,22 @@ import { onTestFinished } from 'vitest';
 import type { KeyChange } from '../../../../core/watches/change.js';
 import { isTerminal, type WatchFrame, type WatchRequest } from '../../../../core/watches/frames.js';
 import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../../../core/watches/hold-plan.js';
-import { clientOver, type WavetankClient } from '../../../../runtime-node/client/client.js';
-import { createHttpPort } from '../../../../runtime-node/client/http-port.js';
-import type { Fields } from '../../../../runtime-node/client/common/json-body.js';
+import { clientOver, type WavetankClient } from '../../../../runtime-node/store/client/client.js';
+import { createHttpPort } from '../../../../runtime-node/store/client/http-port.js';
+import type { Fields } from '../../../../runtime-node/service/client/json-body.js';
 import {
   frameIn,
   holdAnswerIn,
   holdFields,
   watchFields,
-} from '../../../../runtime-node/client/rest-watch.js';
-import type { WatchPort } from '../../../../runtime-node/client/watch-port.js';
+} from '../../../../runtime-node/store/client/rest-watch.js';
+import type { WatchPort } from '../../../../runtime-node/store/client/watch-port.js';
 import type { ServerOptions } from '../../../../runtime-node/index.js';
 import { startNode } from '../../../../runtime-node/store/embedded/start-node.js';
-import type { WatchSettings } from '../../../../runtime-node/http/watch-limits.js';
+import type { WatchSettings } from '../../../../runtime-node/service/http/watch-limits.js';
 import { decodeWhole, methodNamed, toFields, toMessage } from '../api/services/grpc-driver.js';
 import { startService, until } from '../api/services/start.js';
-import { realNode } from '../../support/real-node.js';
+import { realNode } from '../../adapter/support/real-node.js';
 
 export const PROTOCOLS = ['REST', 'gRPC', 'embedded'] as const;
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { partitionOfKey } from '../../../../core/keys/partition-of-key.js';
 import type { WatchCursor } from '../../../../core/watches/cursor.js';
 import { isTerminal, type WatchFrame } from '../../../../core/watches/frames.js';
-import type { WatchSettings } from '../../../../runtime-node/http/watch-limits.js';
+import type { WatchSettings } from '../../../../runtime-node/service/http/watch-limits.js';
 import { until } from '../api/services/start.js';
 import { watchedNode, type Watched } from './protocols.js';
 import { take } from './take.js';

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { isTerminal } from '../../../../core/watches/frames.js';
-import { createHttpWatchPort } from '../../../../runtime-node/client/http-watch-port.js';
+import { createHttpWatchPort } from '../../../../runtime-node/store/client/http-watch-port.js';
 import { createClient, type WavetankClient } from '../../../../runtime-node/client/index.js';
 import { freePorts } from '../../../support/free-ports.js';
 import { startService, until, type Service } from '../api/services/start.js';

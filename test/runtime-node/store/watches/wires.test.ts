@@ -3,12 +3,12 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { createEventReader } from '../../../../runtime-node/client/event-stream.js';
+import { createEventReader } from '../../../../runtime-node/store/client/event-stream.js';
 import { createClient } from '../../../../runtime-node/client/index.js';
-import type { Fields } from '../../../../runtime-node/client/common/json-body.js';
-import { frameIn } from '../../../../runtime-node/client/rest-watch.js';
+import type { Fields } from '../../../../runtime-node/service/client/json-body.js';
+import { frameIn } from '../../../../runtime-node/store/client/rest-watch.js';
 import { startService, until } from '../api/services/start.js';
-import { realNode } from '../../support/real-node.js';
+import { realNode } from '../../adapter/support/real-node.js';
 import { watchCall } from './protocols.js';
 
 const post = (url: string, body: unknown): Promise<Response> =>

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { temporaryFolder } from '../../../runtime-node/support/temporary-folder.js';
+import { temporaryFolder } from '../../../runtime-node/adapter/support/temporary-folder.js';
 
 const SEEDS = 20;
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineEntity, type EntityDefinition, type HandlerContext } from '../../../../core/index.js';
-import { timeLimitOf } from '../../../../runtime-node/host/time-limit.js';
+import { timeLimitOf } from '../../../../runtime-node/adapter/host/time-limit.js';
 import { entitySystem } from '../../../../sim/arbitraries/index.js';
 import { runSystem } from '../../../../sim/index.js';
 import { entityRemarks } from '../../../../sim/store/entities/remarks.js';

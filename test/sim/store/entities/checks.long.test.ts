@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { defineEntity, type EntityDefinition } from '../../../../core/index.js';
-import { timeLimitOf } from '../../../../runtime-node/host/time-limit.js';
+import { timeLimitOf } from '../../../../runtime-node/adapter/host/time-limit.js';
 import { entitySystem } from '../../../../sim/arbitraries/index.js';
 import { parseScenario, runSystem } from '../../../../sim/index.js';
 import { systemsOf } from '../../../../sim/system/rules.js';

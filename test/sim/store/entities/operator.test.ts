@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { defineEntity, defineWorkflow, type Entity, type Flow } from '../../../../core/index.js';
-import { describeSweep } from '../../../../runtime-node/simulator/sweep/sweep-text.js';
-import { runSweep } from '../../../../runtime-node/simulator/sweep/sweep.js';
+import { describeSweep } from '../../../../runtime-node/service/sweep/sweep-text.js';
+import { runSweep } from '../../../../runtime-node/service/sweep/sweep.js';
 import { parseScenario, runSystem, shrinkRun } from '../../../../sim/index.js';
 import { MAX_MESSAGES_OF_RUN } from '../../../../sim/store/entities/operator.js';
 import type { OperatorAction } from '../../../../sim/store/entities/operator-plan.js';

@@ -40,23 +40,23 @@ export const ASSERTIONS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/core/node/ranges.test.ts': [],
-  'test/runtime-node/simulator/programs/all-failures.test.ts': [
+  'test/runtime-node/tester/programs/all-failures.test.ts': [
     bug(
       'emitter-by-text',
       "an error's own message decides whether it is an unheard event",
       edit(
-        'sim/processes/host-failure.ts',
+        'sim/tester/processes/host-failure.ts',
         'unheard?.emitter',
         '/event on (\\S+) instance/.exec(detail)?.[1]',
       ),
     ),
   ],
-  'test/runtime-node/simulator/comparison/sweep.test.ts': [
+  'test/runtime-node/tester/comparison/sweep.test.ts': [
     bug(
       'confirmed-failure-passes',
       'the run of a confirmed failure ends as valid',
       edit(
-        'runtime-node/simulator/comparison/runs.ts',
+        'runtime-node/tester/comparison/runs.ts',
         'if (broken === undefined) return decided',
         'if (broken !== null) return decided',
       ),
@@ -64,8 +64,8 @@ export const ASSERTIONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'experiments-without-result',
       'a batch counts as done although its last experiments have not run',
-      edit('runtime-node/simulator/comparison/screen.ts', 'return examined;', 'return examined.slice(0, 1);'),
-      edit('runtime-node/simulator/comparison/sweep/experiments.ts', 'open.length === 0 ?', 'true ?'),
+      edit('runtime-node/tester/comparison/screen.ts', 'return examined;', 'return examined.slice(0, 1);'),
+      edit('runtime-node/tester/comparison/sweep/experiments.ts', 'open.length === 0 ?', 'true ?'),
     ),
   ],
   'test/core/entities/run-assertions.test.ts': [

@@ -3,12 +3,12 @@
 import { bugsOf, edit, type Bug } from './bug.js';
 
 const bug = bugsOf('runtime');
-const FILES = 'runtime-node/page/project-files.ts';
-const READER = 'runtime-node/page/source-reader.ts';
+const FILES = 'runtime-node/tools/page/project-files.ts';
+const READER = 'runtime-node/tools/page/source-reader.ts';
 const FOLDING = 'sim/story/folding.ts';
 
 export const FAILURE_PAGE: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/page/source-reader.test.ts': [
+  'test/runtime-node/tools/page/source-reader.test.ts': [
     bug(
       'source-through-link',
       'the viewer follows a link out of the project',
@@ -69,19 +69,19 @@ export const FAILURE_PAGE: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'exception-has-no-source',
       'the step in which a program throws does not show that line',
-      edit('sim/processes/story/selected.ts', '...thrown, ', ''),
+      edit('sim/tester/processes/story/selected.ts', '...thrown, ', ''),
     ),
   ],
-  'test/sim/processes/selected-request.test.ts': [
+  'test/sim/tester/processes/selected-request.test.ts': [
     bug(
       'first-request-of-step',
       'the page shows another request than that of the chosen row',
-      edit('sim/processes/story/selected.ts', 'chosen.length > 0 ? chosen : all', 'all'),
+      edit('sim/tester/processes/story/selected.ts', 'chosen.length > 0 ? chosen : all', 'all'),
     ),
     bug(
       'late-change-cut-off',
       'a long value is cut off before its change',
-      edit('sim/processes/story/changed-rows.ts', 'oneLine(isLate ?', 'oneLine(false ?'),
+      edit('sim/tester/processes/story/changed-rows.ts', 'oneLine(isLate ?', 'oneLine(false ?'),
     ),
   ],
   'test/sim/story/folding.test.ts': [

@@ -3,17 +3,17 @@
 import { bugsOf, edit, type Bug } from './bug.js';
 
 const bug = bugsOf('runtime');
-const REFUSALS = 'sim/processes/refusals.ts';
+const REFUSALS = 'sim/tester/processes/refusals.ts';
 
 export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/simulator/programs/own-fault.test.ts': [
+  'test/runtime-node/tester/programs/own-fault.test.ts': [
     bug(
       'own-fault-as-cause',
       'a wrapped fault of Wavetank is blamed on the user',
-      edit('runtime-node/support/own-fault.ts', 'chain.add(cause)', 'void cause'),
+      edit('runtime-node/adapter/support/own-fault.ts', 'chain.add(cause)', 'void cause'),
     ),
   ],
-  'test/runtime-node/simulator/programs/http-evidence.test.ts': [
+  'test/runtime-node/tester/programs/http-evidence.test.ts': [
     bug(
       'made-up-body-excuses-refusal',
       'a check that rejects a made-up body excuses a run without a success',
@@ -71,16 +71,16 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/store/entities/clean-up.ts', 'takesStepOnReturn(group.owner)', 'false'),
     ),
   ],
-  'test/runtime-node/simulator/programs/vocabulary.test.ts': [
+  'test/runtime-node/tester/programs/vocabulary.test.ts': [
     bug(
       'check-not-called-again',
       'a check of programs keeps its first result',
-      edit('sim/processes/due-checks.ts', 'this.#changed(list);', ''),
+      edit('sim/tester/processes/due-checks.ts', 'this.#changed(list);', ''),
     ),
     bug(
       'empty-list-counts-as-checked',
       'a check of programs that had no input counts as checked',
-      edit('sim/processes/due-checks.ts', '[...check.copies.keys()].some(isFilled) && ', ''),
+      edit('sim/tester/processes/due-checks.ts', '[...check.copies.keys()].some(isFilled) && ', ''),
     ),
     bug(
       'end-of-entities-unchecked',
@@ -99,7 +99,7 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
-  'test/runtime-node/simulator/check/mistakes.test.ts': [
+  'test/runtime-node/service/check/mistakes.test.ts': [
     bug(
       'uncalled-check-passes',
       'a run is valid although a check is never called',
@@ -118,7 +118,7 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       'added-checks-never-called',
       'checks that a file adds to its finished system are dropped in silence',
       edit(
-        'runtime-node/simulator/sweep/tested-system.ts',
+        'runtime-node/service/sweep/tested-system.ts',
         'uncalled: checksAddedTo(system)',
         'uncalled: checksAddedTo(system).slice(1)',
       ),
@@ -141,14 +141,14 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'checks-share-facts',
       'a check of programs changes what the others see',
-      edit('sim/processes/due-checks.ts', 'thawedCopy(item)', 'item'),
+      edit('sim/tester/processes/due-checks.ts', 'thawedCopy(item)', 'item'),
     ),
   ],
-  'test/runtime-node/simulator/sweep/failure-names.test.ts': [
+  'test/runtime-node/service/sweep/failure-names.test.ts': [
     bug(
       'failure-file-replaced',
       'a later failure replaces the files of another',
-      edit('runtime-node/simulator/sweep/failure-names.ts', 'number >= MAX_NAMES', 'true'),
+      edit('runtime-node/service/sweep/failure-names.ts', 'number >= MAX_NAMES', 'true'),
     ),
   ],
   'test/sim/scenario/migrations/released-scenarios.test.ts': [
@@ -193,11 +193,11 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/store/entities/system.ts', 'toolHooks: {},', ''),
     ),
   ],
-  'test/runtime-node/simulator/programs/wording.test.ts': [
+  'test/runtime-node/tester/programs/wording.test.ts': [
     bug(
       'host-name-makes-heartbeats',
       'the messages to a host with the name `ping` are folded as heartbeats',
-      edit('sim/processes/message-actions.ts', 'shapeOfHost(node)', 'peer'),
+      edit('sim/tester/processes/message-actions.ts', 'shapeOfHost(node)', 'peer'),
     ),
     bug(
       'message-of-user-cut',

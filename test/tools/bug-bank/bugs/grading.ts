@@ -4,44 +4,48 @@ import { bugsOf, edit, type Bug } from './bug.js';
 
 const bug = bugsOf('runtime');
 
-const TABLE = 'runtime-node/exercises/marks-table.ts';
-const SUBMISSIONS = 'runtime-node/exercises/submissions.ts';
+const TABLE = 'runtime-node/tools/exercises/marks-table.ts';
+const SUBMISSIONS = 'runtime-node/tools/exercises/submissions.ts';
 
 export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/exercises/stage.test.ts': [
+  'test/runtime-node/tools/exercises/stage.test.ts': [
     bug(
       'fixed-seeds-skipped',
       'the fixed seeds do not run with a later first seed',
-      edit('runtime-node/exercises/seeds.ts', 'seed < from || ', ''),
+      edit('runtime-node/tools/exercises/seeds.ts', 'seed < from || ', ''),
     ),
     bug(
       'unnamed-law-is-graded',
       'a stage may have lasting faults without naming them',
-      edit('runtime-node/exercises/define.ts', '?.lastingFaults === undefined', '?.lastingFaults === false'),
+      edit(
+        'runtime-node/tools/exercises/define.ts',
+        '?.lastingFaults === undefined',
+        '?.lastingFaults === false',
+      ),
     ),
     bug(
       'undecided-run-is-graded',
       'a run that the checker cannot decide gives the points',
       edit(
-        'runtime-node/exercises/stage.ts',
+        'runtime-node/tools/exercises/stage.ts',
         '...untested.map(kindOf)',
         '...untested.slice(0, 0).map(kindOf)',
       ),
     ),
   ],
-  'test/runtime-node/exercises/shipped.long.test.ts': [
+  'test/runtime-node/tools/exercises/shipped.long.test.ts': [
     bug(
       'final-requests-lose-answers',
       'a correct solution fails liveness, because answers to the final requests are lost',
       edit('runtime-node/examples/exercises/given/scenarios.ts', ", finalRequests: 'reads'", ''),
     ),
   ],
-  'test/runtime-node/exercises/installed.long.test.ts': [
+  'test/runtime-node/tools/exercises/installed.long.test.ts': [
     bug(
       'own-exercise-loaded',
       "a solution imports the student's copy of the exercise",
       edit(
-        'runtime-node/exercises/import-hooks.ts',
+        'runtime-node/tools/exercises/import-hooks.ts',
         'withoutEnding(url)) ??',
         "withoutEnding(url) + '?') ??",
       ),
@@ -49,16 +53,12 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'missing-package-costs-points',
       'a solution whose package is missing gets 0 points',
-      edit('runtime-node/exercises/load-solution.ts', '/MODULE_NOT_FOUND$|', '/'),
+      edit('runtime-node/tools/exercises/load-solution.ts', '/MODULE_NOT_FOUND$|', '/'),
     ),
     bug(
       'installed-exercise-is-a-library',
       'the variables of a solution are not found if the exercise lies in a package',
-      edit(
-        'runtime-node/simulator/sweep/variables/reachable.ts',
-        'ownCode.has(url) ||',
-        "ownCode.has('') ||",
-      ),
+      edit('runtime-node/service/sweep/variables/reachable.ts', 'ownCode.has(url) ||', "ownCode.has('') ||"),
     ),
   ],
   'test/sim/check/history-files/gaps.test.ts': [
@@ -151,7 +151,7 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/run.ts', 'findings.length === 0 ? plain', 'findings.length >= 0 ? plain'),
     ),
   ],
-  'test/runtime-node/exercises/marks-table.test.ts': [
+  'test/runtime-node/tools/exercises/marks-table.test.ts': [
     bug('name-is-formula', "a student's name can be a formula", edit(TABLE, '/^\\p{L}/u.test(text) && ', '')),
     bug(
       'name-is-date',
@@ -159,7 +159,7 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
       edit(TABLE, '!LIKE_A_VALUE.test(text)', "!LIKE_A_VALUE.test('')"),
     ),
   ],
-  'test/runtime-node/exercises/submissions.test.ts': [
+  'test/runtime-node/tools/exercises/submissions.test.ts': [
     bug(
       'json-left-behind',
       "a student's JSON file does not get into the project",

@@ -26,7 +26,7 @@ export const GUESSES: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'busy-lock-blames-a-holder',
       'after a restore, the client names a holder of a lock that nobody holds',
-      edit('runtime-node/client/lock-grant.ts', 'reason: answer.reason', 'reason: undefined'),
+      edit('runtime-node/store/client/lock-grant.ts', 'reason: answer.reason', 'reason: undefined'),
     ),
   ],
   'test/core/entities/shape.test.ts': [

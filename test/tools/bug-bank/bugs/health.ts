@@ -142,16 +142,16 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       edit(OF_SERVICE, '2 * state.tuning.electionTimeoutMs', '0'),
     ),
   ],
-  'test/runtime-node/client/healthy-node.test.ts': [
+  'test/runtime-node/store/client/healthy-node.test.ts': [
     bug(
       'client-stays-at-avoided',
       'a client stays at an avoided node',
-      edit('runtime-node/client/http-port.ts', 'healthy.from(preferred)', 'preferred'),
+      edit('runtime-node/store/client/http-port.ts', 'healthy.from(preferred)', 'preferred'),
     ),
     bug(
       'client-prefers-unreachable',
       'a client leaves an avoided node for one that fails',
-      edit('runtime-node/client/http-port.ts', 'healthy.failed(place)', 'void place'),
+      edit('runtime-node/store/client/http-port.ts', 'healthy.failed(place)', 'void place'),
     ),
   ],
   'test/sim/store/trace/detours.test.ts': [

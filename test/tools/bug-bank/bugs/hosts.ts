@@ -3,11 +3,11 @@
 import { bugsOf, edit, type Bug } from './bug.js';
 
 const bug = bugsOf('upgrades');
-const UPGRADE = 'runtime-node/machines/upgrade.ts';
+const UPGRADE = 'runtime-node/service/machines/upgrade.ts';
 const ROOM = 'core/replicated/room.ts';
 
 export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/machines/machine-upgrade.test.ts': [
+  'test/runtime-node/service/machines/machine-upgrade.test.ts': [
     bug(
       'new-messages-in-old-folder',
       'a pending node takes the messages of a finalized one',
@@ -64,11 +64,11 @@ export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/core/node/ended-runs.test.ts': [],
-  'test/runtime-node/transport/refusal.test.ts': [
+  'test/runtime-node/adapter/transport/refusal.test.ts': [
     bug(
       'one-stranger-unreadies-all',
       'a refused node takes the others out of service',
-      edit('runtime-node/transport/refusal.ts', 'refusals.length > accepting', 'refusals.length > 0'),
+      edit('runtime-node/adapter/transport/refusal.ts', 'refusals.length > accepting', 'refusals.length > 0'),
     ),
   ],
   'test/upgrades/machines.long.test.ts': [],

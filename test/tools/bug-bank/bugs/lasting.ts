@@ -47,11 +47,11 @@ export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/workload/arrivals.ts', 'isAnswered && number', 'number'),
     ),
   ],
-  'test/runtime-node/simulator/programs/event-costs.test.ts': [
+  'test/runtime-node/tester/programs/event-costs.test.ts': [
     bug(
       'busy-loop-seems-idle',
       "a program's monitors hide its work",
-      edit('runtime-node/simulator/programs/node/loop/clock.ts', 'this.spentMs += ms;', ''),
+      edit('runtime-node/tester/programs/node/loop/clock.ts', 'this.spentMs += ms;', ''),
     ),
   ],
   'test/sim/system/lasting.test.ts': [

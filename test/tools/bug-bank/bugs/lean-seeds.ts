@@ -53,11 +53,11 @@ export const LEAN_SEEDS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/world/state.ts', 'this === PropertyBroken &&', 'false &&'),
     ),
   ],
-  'test/runtime-node/simulator/sweep/early-story.test.ts': [
+  'test/runtime-node/service/sweep/early-story.test.ts': [
     bug(
       'early-story-repeats',
       'each smaller run prints a story',
-      edit('runtime-node/simulator/sweep/early-story.ts', 'tell(best()) ? 0 :', 'tell(best()) ? 1 :'),
+      edit('runtime-node/service/sweep/early-story.ts', 'tell(best()) ? 0 :', 'tell(best()) ? 1 :'),
     ),
     bug(
       'early-story-missing',
@@ -65,11 +65,11 @@ export const LEAN_SEEDS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/shrink/run.ts', 'onBest?.(size, () => savedScenario(best));', ''),
     ),
   ],
-  'test/runtime-node/simulator/sweep/step-limit.test.ts': [
+  'test/runtime-node/service/sweep/step-limit.test.ts': [
     bug(
       'pause-slows-all-seeds',
       'after one pause, each later step has a time limit of its own',
-      edit('runtime-node/simulator/sweep/step-limit.ts', '        isSuspect = before;\n', ''),
+      edit('runtime-node/service/sweep/step-limit.ts', '        isSuspect = before;\n', ''),
     ),
   ],
 };

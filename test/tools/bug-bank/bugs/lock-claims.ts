@@ -3,7 +3,7 @@
 import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const LOCKS = 'core/partition/locks.ts';
-const GRANT = 'runtime-node/client/lock-grant.ts';
+const GRANT = 'runtime-node/store/client/lock-grant.ts';
 
 const bug = bugsOf('services');
 const ofClient = bugsOf('runtime');
@@ -15,7 +15,7 @@ export const LOCK_CLAIMS: readonly Bug[] = [
       'handle-counts-a-lease-it-did-not-get',
       'an owner that holds the lock already gets no new lease, but its new handle counts one',
       edit(
-        'runtime-node/client/locks.ts',
+        'runtime-node/store/client/locks.ts',
         'let grant = grants.get(keyOf(target));',
         'let grant: ReturnType<Grants["get"]>;',
       ),

@@ -86,7 +86,7 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/trace/condition/condition.ts', 'reader.paths.push({ node, path: text });', 'void node;'),
     ),
   ],
-  'test/runtime-node/simulator/programs/determinism.test.ts': [
+  'test/runtime-node/tester/programs/determinism.test.ts': [
     bug(
       'part-hashed-as-state',
       'the debugger takes a field of a program for its whole state',
@@ -105,7 +105,7 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/progress.ts', 'areQuiet && ', ''),
     ),
   ],
-  'test/runtime-node/simulator/sweep/module-variables.test.ts': [
+  'test/runtime-node/service/sweep/module-variables.test.ts': [
     bug(
       'variable-not-reset',
       'steps are repeated without a reset of the variables',
@@ -146,11 +146,11 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/page/last-changes.ts', 'left.delete(path)', 'left.has(path)'),
     ),
   ],
-  'test/runtime-node/exercises/stage.test.ts': [
+  'test/runtime-node/tools/exercises/stage.test.ts': [
     bug(
       'hint-of-the-stage',
       "a stage's hint replaces that of the property",
-      edit('runtime-node/exercises/define.ts', '...shared.hints,', ''),
+      edit('runtime-node/tools/exercises/define.ts', '...shared.hints,', ''),
     ),
   ],
 };

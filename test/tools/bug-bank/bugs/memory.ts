@@ -111,16 +111,16 @@ export const MEMORY: readonly Bug[] = [
 
 /** These are listed under the test that finds them. */
 export const MEMORY_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/host/host.test.ts': [
+  'test/runtime-node/adapter/host/host.test.ts': [
     bug(
       'one-accept-for-each-turn',
       'a busy node accepts only connections whose clients have given up',
-      edit('runtime-node/support/accepting.ts', 'seen < accepted', 'seen > accepted'),
+      edit('runtime-node/adapter/support/accepting.ts', 'seen < accepted', 'seen > accepted'),
     ),
     bug(
       'accepts-starve-turns',
       'no turn is taken while connections are arriving',
-      edit('runtime-node/support/accepting.ts', 'if (!yields) since', 'since'),
+      edit('runtime-node/adapter/support/accepting.ts', 'if (!yields) since', 'since'),
     ),
   ],
   'test/core/node/shares.test.ts': [

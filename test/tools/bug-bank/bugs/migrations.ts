@@ -5,7 +5,7 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('state machine');
 
 export const MIGRATIONS: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/machines/replicated-converting.test.ts': [
+  'test/runtime-node/service/machines/replicated-converting.test.ts': [
     bug(
       'command-skips-versions',
       'a command goes only through the newest `migrateCommand`',

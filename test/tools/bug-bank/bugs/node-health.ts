@@ -52,12 +52,12 @@ export const NODE_HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/watches/history.ts', 'return hasDropped;', 'return false;'),
     ),
   ],
-  'test/runtime-node/host/heap-watch.test.ts': [
+  'test/runtime-node/adapter/host/heap-watch.test.ts': [
     bug(
       'peak-refuses-for-ever',
       'a machine that runs just below an overflow stays refused after one peak',
       edit(
-        'runtime-node/host/heap-watch.ts',
+        'runtime-node/adapter/host/heap-watch.ts',
         'liveBytes >= overflow.nearBytes',
         "reaches(overflow.nearBytes, status.level === 'full')",
       ),
@@ -65,17 +65,21 @@ export const NODE_HEALTH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'overflow-seen-late',
       'a heap overflows between two looks',
-      edit('runtime-node/host/heap-watch.ts', 'overflow.usedBytes() >= overflow.nearBytes', 'false'),
+      edit('runtime-node/adapter/host/heap-watch.ts', 'overflow.usedBytes() >= overflow.nearBytes', 'false'),
     ),
     bug(
       'garbage-fills-heap',
       'garbage counts as a full heap',
-      edit('runtime-node/host/heap-watch.ts', 'await heap.collect()', 'await heap'),
+      edit('runtime-node/adapter/host/heap-watch.ts', 'await heap.collect()', 'await heap'),
     ),
     bug(
       'worker-heaps-uncounted',
       'only the largest heap counts',
-      edit('runtime-node/host/heap-watch.ts', 'sum + heap.estimate()', 'Math.max(sum, heap.estimate())'),
+      edit(
+        'runtime-node/adapter/host/heap-watch.ts',
+        'sum + heap.estimate()',
+        'Math.max(sum, heap.estimate())',
+      ),
     ),
   ],
   'test/runtime-node/store/observe/damage-watch.test.ts': [
@@ -95,7 +99,7 @@ export const NODE_HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       'rebuild-looks-rows-up',
       "a rebuild trusts the lookups of LevelDB's repair",
       edit(
-        'runtime-node/storage/leveldb-rebuild.ts',
+        'runtime-node/adapter/storage/leveldb-rebuild.ts',
         'batch.put(key, value)',
         'batch.put(key, await repaired.get(key))',
       ),

@@ -5,21 +5,21 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('runtime');
 
 export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/simulator/programs/private-data.test.ts': [
+  'test/runtime-node/tester/programs/private-data.test.ts': [
     bug(
       'file-has-private-value',
       'a file is written with its private values',
-      edit('runtime-node/support/output-file.ts', 'hidden(text)', 'text'),
+      edit('runtime-node/adapter/support/output-file.ts', 'hidden(text)', 'text'),
     ),
     bug(
       'report-has-private-value',
       'a report is printed with its private values',
-      edit('runtime-node/support/terminal.ts', 'hidden(text)', 'text'),
+      edit('runtime-node/adapter/support/terminal.ts', 'hidden(text)', 'text'),
     ),
     bug(
       'error-has-private-value',
       'the error of a test has private values',
-      edit('runtime-node/simulator/check/awaited.ts', 'hideInError(error);', ''),
+      edit('runtime-node/service/check/awaited.ts', 'hideInError(error);', ''),
     ),
     bug(
       'replay-keeps-marks',
@@ -29,15 +29,15 @@ export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'failure-files-in-git',
       'git commits the files of a failure',
-      edit('runtime-node/support/ignored-folder.ts', '!existsSync(file)', 'false'),
+      edit('runtime-node/adapter/support/ignored-folder.ts', '!existsSync(file)', 'false'),
     ),
   ],
-  'test/runtime-node/support/known-values.test.ts': [
+  'test/runtime-node/adapter/support/known-values.test.ts': [
     bug(
       'escaped-piece-shown',
       'a cut value is shown in JSON within JSON',
       edit(
-        'runtime-node/support/private/private-pieces.ts',
+        'runtime-node/adapter/support/private/private-pieces.ts',
         "while (text[place] === '\\\\')",
         "while (text[place] === '')",
       ),
@@ -46,7 +46,7 @@ export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
       'rest-beside-part-shown',
       'a cut value is shown beside the mark of one of its parts',
       edit(
-        'runtime-node/support/private/private-pieces.ts',
+        'runtime-node/adapter/support/private/private-pieces.ts',
         'surroundings.get(mark) ?? []',
         "surroundings.get('') ?? []",
       ),
@@ -54,18 +54,22 @@ export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'encoded-rest-shown',
       'the mark of encoded text holds a piece of a value',
-      edit('runtime-node/support/private/private-values.ts', 'hideRest(hidden)', 'hidden'),
+      edit('runtime-node/adapter/support/private/private-values.ts', 'hideRest(hidden)', 'hidden'),
     ),
     bug(
       'escaped-shell-value-missed',
       'a value of the shell is not noticed in JSON within JSON',
-      edit('runtime-node/support/private/shell-values.ts', 'withoutEscapes(text).match', 'text.match'),
+      edit(
+        'runtime-node/adapter/support/private/shell-values.ts',
+        'withoutEscapes(text).match',
+        'text.match',
+      ),
     ),
     bug(
       'cut-value-shown',
       'a private value is shown where it was cut',
       edit(
-        'runtime-node/support/private/known-values.ts',
+        'runtime-node/adapter/support/private/known-values.ts',
         'hidePieces(hideWhole(hideBytes(text)))',
         'hideWhole(hideBytes(text))',
       ),
@@ -73,23 +77,19 @@ export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'cut-signature-shown',
       'the signature of a token is shown where it was cut',
-      edit('runtime-node/support/private/known-values.ts', ', ...signatures]', ']'),
+      edit('runtime-node/adapter/support/private/known-values.ts', ', ...signatures]', ']'),
     ),
   ],
-  'test/runtime-node/simulator/requests/recording/unused-secrets.test.ts': [
+  'test/runtime-node/tester/requests/recording/unused-secrets.test.ts': [
     bug(
       'unused-secret-copied',
       'init copies the secrets of unused rows',
-      edit(
-        'runtime-node/simulator/requests/recording/unused-secrets.ts',
-        'if (isUsed(secret))',
-        'if (secret)',
-      ),
+      edit('runtime-node/tester/requests/recording/unused-secrets.ts', 'if (isUsed(secret))', 'if (secret)'),
     ),
     bug(
       'compared-secret-replaced',
       'init replaces a secret that the database compares',
-      edit('runtime-node/simulator/requests/recording/unused-secrets.ts', 'cells.some(namesRow)', 'false'),
+      edit('runtime-node/tester/requests/recording/unused-secrets.ts', 'cells.some(namesRow)', 'false'),
     ),
   ],
   'test/integration/self-restart.long.test.ts': [

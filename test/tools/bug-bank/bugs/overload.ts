@@ -10,7 +10,7 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       'hasty-caller-refused',
       'a caller that does not read the hint is refused at once',
       edit(
-        'runtime-node/http/waiting-callers.ts',
+        'runtime-node/service/http/waiting-callers.ts',
         '    if (!isRefused) return done;',
         '    if (!isRefused || maxWaitMs > 0) return done;',
       ),
@@ -18,15 +18,15 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'oldest-waiter-always-first',
       'the queue serves the oldest requests although their callers are about to leave',
-      edit('runtime-node/http/waiting-callers.ts', 'performance.now() + NEWEST_FIRST_MS;', '0;'),
+      edit('runtime-node/service/http/waiting-callers.ts', 'performance.now() + NEWEST_FIRST_MS;', '0;'),
     ),
   ],
-  'test/runtime-node/client/attempts.test.ts': [
+  'test/runtime-node/store/client/attempts.test.ts': [
     bug(
       'late-answer-dropped',
       'the answer of an attempt that was passed over is thrown away',
       edit(
-        'runtime-node/client/common/attempts.ts',
+        'runtime-node/service/client/attempts.ts',
         'if (isAwaited || rules.awaitsNewest !== true) this.deliver();',
         'if (isAwaited) this.deliver();',
       ),
@@ -34,28 +34,28 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'newest-attempt-not-awaited',
       'a call ends while its second attempt can still take effect',
-      edit('runtime-node/client/common/attempts.ts', 'isAwaited || rules.awaitsNewest !== true', 'true'),
+      edit('runtime-node/service/client/attempts.ts', 'isAwaited || rules.awaitsNewest !== true', 'true'),
     ),
     bug(
       'second-attempts-unbounded',
       'second attempts have no budget',
-      edit('runtime-node/client/common/attempts.ts', '    this.secondAttempts -= 1;\n', ''),
+      edit('runtime-node/service/client/attempts.ts', '    this.secondAttempts -= 1;\n', ''),
     ),
     bug(
       'cancelled-call-sent',
       'a call that was cancelled while it waited is sent',
-      edit('runtime-node/client/common/attempts.ts', ' && signal?.aborted !== true', ''),
+      edit('runtime-node/service/client/attempts.ts', ' && signal?.aborted !== true', ''),
     ),
     bug(
       'sent-at-the-deadline',
       'a refused call is sent again just before its deadline',
-      edit('runtime-node/client/common/attempts.ts', 'isTooLate(plan.timeoutMs, timeoutMs)', 'false'),
+      edit('runtime-node/service/client/attempts.ts', 'isTooLate(plan.timeoutMs, timeoutMs)', 'false'),
     ),
     bug(
       'open-attempt-counts-as-refused',
       'a call with an open attempt is reported as not executed',
       edit(
-        'runtime-node/client/common/attempts.ts',
+        'runtime-node/service/client/attempts.ts',
         'for (const open of [...this.open]) open.endWithin(0);',
         '',
       ),
@@ -63,83 +63,87 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'newest-call-first',
       'the newest call goes first, and old ones starve',
-      edit('runtime-node/client/common/window.ts', '.deadline <= deadline)', '.deadline > deadline)'),
+      edit('runtime-node/service/client/window.ts', '.deadline <= deadline)', '.deadline > deadline)'),
     ),
     bug(
       'slow-burst-cut-short',
       'a burst of slow calls is refused at half of its timeout',
-      edit('runtime-node/client/common/window.ts', 'hasBetter && ', ''),
+      edit('runtime-node/service/client/window.ts', 'hasBetter && ', ''),
     ),
     bug(
       'never-refused-early',
       'a hopeless call waits for its timeout',
-      edit('runtime-node/client/common/window.ts', 'call.isNew && ', 'false && '),
+      edit('runtime-node/service/client/window.ts', 'call.isNew && ', 'false && '),
     ),
     bug(
       'lateness-ignored',
       'a node that refuses nothing gets all calls',
-      edit('runtime-node/client/common/window.ts', 'now - startedAt >= LATE_FROM_MS', 'false'),
+      edit('runtime-node/service/client/window.ts', 'now - startedAt >= LATE_FROM_MS', 'false'),
     ),
     bug(
       'queue-stays-at-frozen-node',
       'waiting calls stay with a frozen node',
       edit(
-        'runtime-node/client/common/window.ts',
+        'runtime-node/service/client/window.ts',
         'now - Math.max(since, this.heardAt) > patienceMs',
         'false',
       ),
     ),
   ],
-  'test/runtime-node/client/gathering.test.ts': [
+  'test/runtime-node/store/client/gathering.test.ts': [
     bug(
       'request-for-each-call',
       'a slow node gets a request and a connection for each call',
-      edit('runtime-node/client/common/gathering.ts', 'underWay < FEW_REQUESTS', 'true'),
+      edit('runtime-node/service/client/gathering.ts', 'underWay < FEW_REQUESTS', 'true'),
     ),
     bug(
       'unsent-calls-go-singly',
       'each call of a request that was never sent opens a connection',
-      edit('runtime-node/client/joined-request.ts', 'fallback.sendAgain(call)', 'fallback.sendAlone(call)'),
+      edit(
+        'runtime-node/store/client/joined-request.ts',
+        'fallback.sendAgain(call)',
+        'fallback.sendAlone(call)',
+      ),
     ),
     bug(
       'stuck-requests-delay-all',
       'stuck requests delay each call of another caller',
-      edit('runtime-node/client/common/gathering.ts', ' || this.hasEnded', ''),
+      edit('runtime-node/service/client/gathering.ts', ' || this.hasEnded', ''),
     ),
   ],
-  'test/runtime-node/client/healthy-node.test.ts': [
+  'test/runtime-node/store/client/healthy-node.test.ts': [
     bug(
       'slow-node-counts-as-failed',
       'a node that was once slow keeps a client at an avoided one',
-      edit('runtime-node/client/common/healthy-node.ts', 'void (failedUntil[place] = 0)', 'void place'),
+      edit('runtime-node/service/client/healthy-node.ts', 'void (failedUntil[place] = 0)', 'void place'),
     ),
   ],
   'test/runtime-node/store/limits/delay-gate.test.ts': [
     bug(
       'sleep-counts-as-queue',
       'an idle node refuses requests because others sleep',
-      edit('runtime-node/http/work-limit.ts', 'isBusy && (work', '(work'),
+      edit('runtime-node/service/http/work-limit.ts', 'isBusy && (work', '(work'),
     ),
     bug(
       'burst-refused',
       'the first limit cuts a burst short',
-      edit('runtime-node/http/work-limit.ts', 'Math.max(BURST, peak)', '0'),
+      edit('runtime-node/service/http/work-limit.ts', 'Math.max(BURST, peak)', '0'),
     ),
     bug(
       'steady-delay-refused',
       'a fixed number of callers gets refusals',
-      edit('runtime-node/http/work-limit.ts', 'const TOLERANCE = 3;', 'const TOLERANCE = 1;'),
+      edit('runtime-node/service/http/work-limit.ts', 'const TOLERANCE = 3;', 'const TOLERANCE = 1;'),
     ),
     bug(
       'stuck-requests-count',
       'stuck requests fill the limit for good',
-      edit('runtime-node/http/delay-gate.ts', 'number >= interval - counted', 'true'),
+      edit('runtime-node/service/http/delay-gate.ts', 'number >= interval - counted', 'true'),
     ),
     bug(
       'idle-node-is-late',
       'an idle node drops a request whose caller does not wait',
       edit(
-        'runtime-node/http/delay-gate.ts',
+        'runtime-node/service/http/delay-gate.ts',
         '() => this.advance(performance.now()), INTERVAL_MS',
         '() => 0',
       ),
@@ -147,7 +151,7 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'busy-peer-ignored',
       'a follower forwards any load to its leader',
-      edit('runtime-node/http/delay-gate.ts', 'this.options.isPeerBusy?.() === true', 'false'),
+      edit('runtime-node/service/http/delay-gate.ts', 'this.options.isPeerBusy?.() === true', 'false'),
     ),
   ],
   'test/runtime-node/store/limits/overload.test.ts': [
@@ -155,26 +159,26 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       'refusal-is-unknown',
       'a refused write has an unknown outcome',
       edit(
-        'runtime-node/client/retry-policy.ts',
+        'runtime-node/store/client/retry-policy.ts',
         'got.isUnexecuted !== true &&\n        retryAfterMs === undefined &&',
         '',
       ),
-      edit('runtime-node/client/common/attempts.ts', "verdict === 'overloaded' || (verdict", '(verdict'),
+      edit('runtime-node/service/client/attempts.ts', "verdict === 'overloaded' || (verdict", '(verdict'),
     ),
     bug(
       'renewal-refused',
       'an overloaded node refuses renewals',
-      edit('runtime-node/protocol/priority.ts', "  'ExtendLock',\n", ''),
+      edit('runtime-node/store/protocol/priority.ts', "  'ExtendLock',\n", ''),
     ),
     bug(
       'left-caller-served',
       'a request is begun after its connection was closed',
-      edit('runtime-node/http/left-callers.ts', 'unbegun === 0 && !gate.isLate()', 'true'),
+      edit('runtime-node/service/http/left-callers.ts', 'unbegun === 0 && !gate.isLate()', 'true'),
     ),
     bug(
       'ended-connection-kept',
       'a connection that ends before its first byte stays open',
-      edit('runtime-node/http/shared-port.ts', "  socket.on('end', drop);\n", ''),
+      edit('runtime-node/service/http/shared-port.ts', "  socket.on('end', drop);\n", ''),
     ),
   ],
   'test/runtime-node/store/limits/large-writes.test.ts': [
@@ -223,12 +227,12 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'shared-value-counts-for-each',
       'a large value counts once for each of its watchers',
-      edit('runtime-node/http/shared-bytes.ts', 'if (all.size === 1) ', ''),
+      edit('runtime-node/service/http/shared-bytes.ts', 'if (all.size === 1) ', ''),
     ),
     bug(
       'shared-value-counts-for-none',
       'a large value no longer counts when its first watcher has read it',
-      edit('runtime-node/http/shared-bytes.ts', 'if (wasHolder) ', 'if (false) '),
+      edit('runtime-node/service/http/shared-bytes.ts', 'if (wasHolder) ', 'if (false) '),
     ),
     bug(
       'unread-changes-in-heap',

@@ -119,11 +119,11 @@ export const AGEING: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/actors/consensus/eviction.ts', 'turn.limits.writeBackBytes + 4 * addedKeyBytes', 'Infinity'),
     ),
   ],
-  'test/runtime-node/storage/scrubber.test.ts': [
+  'test/runtime-node/adapter/storage/scrubber.test.ts': [
     bug(
       'scrubbed-rows-stay',
       'closed iterators keep their rows in native memory',
-      edit('runtime-node/storage/scrub-pass.ts', ', ...(await iterator.nextv(1))', ''),
+      edit('runtime-node/adapter/storage/scrub-pass.ts', ', ...(await iterator.nextv(1))', ''),
     ),
   ],
   'test/core/node/checkpoint-order.test.ts': [

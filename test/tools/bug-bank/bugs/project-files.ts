@@ -5,22 +5,22 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('runtime');
 
 export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/simulator/programs/typescript.test.ts': [
+  'test/runtime-node/tester/programs/typescript.test.ts': [
     bug(
       'star-import-not-callable',
       '`import * as` never gives a function',
-      edit('runtime-node/simulator/programs/loader/importable.ts', '? this.lacksInterop :', '? false :'),
+      edit('runtime-node/tester/programs/loader/importable.ts', '? this.lacksInterop :', '? false :'),
     ),
     bug(
       'star-import-without-methods',
       '`import * as` loses the methods of an instance',
-      edit('runtime-node/simulator/programs/loader/importable.ts', '&& isInstance(exports)', '&& false'),
+      edit('runtime-node/tester/programs/loader/importable.ts', '&& isInstance(exports)', '&& false'),
     ),
     bug(
       'star-import-adds-default',
       'a compiled module gets a default export',
       edit(
-        'runtime-node/simulator/programs/loader/importable.ts',
+        'runtime-node/tester/programs/loader/importable.ts',
         'return Object.keys(exports);',
         "return ['default', ...Object.keys(exports)];",
       ),
@@ -28,23 +28,23 @@ export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'package-misses-source',
       "a package cannot load the project's TypeScript",
-      edit('runtime-node/modules/resolve-module.ts', 'if (source === undefined) throw', 'throw'),
+      edit('runtime-node/service/modules/resolve-module.ts', 'if (source === undefined) throw', 'throw'),
     ),
     bug(
       'index-loses-exports',
       '`export *` loses the names of CommonJS',
-      edit('runtime-node/simulator/programs/loader/es-module.ts', 'this.#incomplete.push(namespace);', ''),
+      edit('runtime-node/tester/programs/loader/es-module.ts', 'this.#incomplete.push(namespace);', ''),
     ),
     bug(
       'imported-type-refused',
       'the import of a type must have a value',
-      edit('runtime-node/simulator/programs/loader/es-module.ts', '!this.source.mayBeType(local)', 'true'),
+      edit('runtime-node/tester/programs/loader/es-module.ts', '!this.source.mayBeType(local)', 'true'),
     ),
     bug(
       'early-export-throws',
       'an export throws when a cycle reads it',
       edit(
-        'runtime-node/simulator/programs/loader/es-module.ts',
+        'runtime-node/tester/programs/loader/es-module.ts',
         'this.#own(own)',
         'this.context.bindings[own]',
       ),
@@ -52,92 +52,92 @@ export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'enum-is-object',
       'an imported enum has the metadata Object',
-      edit('runtime-node/modules/compile-types.ts', '$1__typeOfEnum($2)', '$1Object'),
+      edit('runtime-node/service/modules/compile-types.ts', '$1__typeOfEnum($2)', '$1Object'),
     ),
     bug(
       'compiler-error-has-frames',
       'a missing compiler shows our frames',
-      edit('runtime-node/modules/compile-types.ts', '{ stack: String(error) }', '{}'),
+      edit('runtime-node/service/modules/compile-types.ts', '{ stack: String(error) }', '{}'),
     ),
   ],
   'test/runtime-node/cli/load-errors.test.ts': [
     bug(
       'own-frame-shown',
       'a failing migration shows our frame',
-      edit('runtime-node/support/user-frame.ts', '!OURS.test(line)', 'true'),
+      edit('runtime-node/adapter/support/user-frame.ts', '!OURS.test(line)', 'true'),
     ),
   ],
-  'test/runtime-node/simulator/programs/env-file.test.ts': [
+  'test/runtime-node/tester/programs/env-file.test.ts': [
     bug(
       'env-file-ignores-cr',
       'CR ends no line of a .env file',
-      edit('runtime-node/support/env-file.ts', 'parse(text)', "parse(text.replaceAll('\\r', ''))"),
+      edit('runtime-node/adapter/support/env-file.ts', 'parse(text)', "parse(text.replaceAll('\\r', ''))"),
     ),
   ],
-  'test/runtime-node/cli/init-compose.test.ts': [
+  'test/runtime-node/tester/init/compose.test.ts': [
     bug(
       'compose-without-anchors',
       'merged variables are lost',
-      edit('runtime-node/cli/sim/init/yaml.ts', 'merge: true', 'merge: false'),
+      edit('runtime-node/tester/init/yaml.ts', 'merge: true', 'merge: false'),
     ),
   ],
-  'test/runtime-node/cli/start-script.test.ts': [
+  'test/runtime-node/tester/init/start-script.test.ts': [
     bug(
       'script-expansion-refused',
       'a start script cannot have an expansion',
-      edit('runtime-node/simulator/programs/node/children/shell-syntax.ts', 'take(AS_WRITTEN)', 'undefined'),
+      edit('runtime-node/tester/programs/node/children/shell-syntax.ts', 'take(AS_WRITTEN)', 'undefined'),
     ),
   ],
-  'test/runtime-node/simulator/requests/exchanges.test.ts': [
+  'test/runtime-node/tester/requests/exchanges.test.ts': [
     bug(
       'embedded-value-not-linked',
       'tokens of pages, cookies and redirects stay as recorded',
-      edit('runtime-node/simulator/requests/exchanges.ts', '[...values, ...embedded]', 'values'),
+      edit('runtime-node/tester/requests/exchanges.ts', '[...values, ...embedded]', 'values'),
     ),
     bug(
       'fixed-segment-linked',
       'a fixed word of a redirect is linked',
-      edit('runtime-node/simulator/requests/exchanges.ts', '!GENERATED.test(text)', 'false'),
+      edit('runtime-node/tester/requests/exchanges.ts', '!GENERATED.test(text)', 'false'),
     ),
     bug(
       'small-id-linked-by-chance',
       'an id is linked to another kind of thing',
-      edit('runtime-node/simulator/requests/exchanges.ts', 'SMALL.test(text)', 'false'),
+      edit('runtime-node/tester/requests/exchanges.ts', 'SMALL.test(text)', 'false'),
     ),
   ],
-  'test/runtime-node/simulator/requests/sources.test.ts': [
+  'test/runtime-node/tester/requests/sources.test.ts': [
     bug(
       'old-csrf-token-untold',
       'a token without a link gets no note',
-      edit('runtime-node/simulator/requests/sources/har.ts', 'if (FIXED_TOKEN', 'if (false && FIXED_TOKEN'),
+      edit('runtime-node/tester/requests/sources/har.ts', 'if (FIXED_TOKEN', 'if (false && FIXED_TOKEN'),
     ),
     bug(
       'login-parameter-ignored',
       'a header parameter gets no token',
-      edit('runtime-node/simulator/requests/sources/openapi.ts', '...logins,', ''),
+      edit('runtime-node/tester/requests/sources/openapi.ts', '...logins,', ''),
     ),
     bug(
       'placeholder-sent',
       'the example "any" is sent',
-      edit('runtime-node/simulator/requests/sources/schema-sample.ts', "given === 'any'", 'false'),
+      edit('runtime-node/tester/requests/sources/schema-sample.ts', "given === 'any'", 'false'),
     ),
     bug(
       'one-request-refuses-file',
       'one mistake refuses a .http file',
-      edit('runtime-node/simulator/requests/sources/http-file.ts', '!(error instanceof BadRequest)', 'true'),
+      edit('runtime-node/tester/requests/sources/http-file.ts', '!(error instanceof BadRequest)', 'true'),
     ),
     bug(
       'assertion-sent',
       'an assertion of httpyac is sent',
-      edit('runtime-node/simulator/requests/sources/httpyac.ts', "return '';", 'return line;'),
+      edit('runtime-node/tester/requests/sources/httpyac.ts', "return '';", 'return line;'),
     ),
   ],
-  'test/runtime-node/simulator/databases/migrations.test.ts': [
+  'test/runtime-node/tester/databases/migrations.test.ts': [
     bug(
       'toml-error-quotes-file',
       'an error in TOML quotes a password',
       edit(
-        'runtime-node/simulator/databases/postgres/migrations/settings.ts',
+        'runtime-node/tester/databases/postgres/migrations/settings.ts',
         "error.message.split('\\n')[0]",
         'error.message',
       ),
@@ -146,7 +146,7 @@ export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
       'comment-drops-migration',
       'a comment counts as the marker of a down migration',
       edit(
-        'runtime-node/simulator/databases/postgres/migrations/undo-parts.ts',
+        'runtime-node/tester/databases/postgres/migrations/undo-parts.ts',
         'remark === undefined ||',
         'true ||',
       ),
@@ -155,17 +155,17 @@ export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
       'heading-names-tool',
       'a heading counts as the markers of node-pg-migrate',
       edit(
-        'runtime-node/simulator/databases/postgres/migrations/node-pg-migrate.ts',
+        'runtime-node/tester/databases/postgres/migrations/node-pg-migrate.ts',
         'hasOnlyRemarks(textOf(folder, file))',
         'false',
       ),
     ),
   ],
-  'test/runtime-node/simulator/programs/private-data.test.ts': [
+  'test/runtime-node/tester/programs/private-data.test.ts': [
     bug(
       'export-without-warning',
       'an export gives no warning',
-      edit('runtime-node/page/exported-page.ts', 'warn?.(text)', 'void text'),
+      edit('runtime-node/tools/page/exported-page.ts', 'warn?.(text)', 'void text'),
     ),
   ],
   'test/outside/template-data.test.ts': [

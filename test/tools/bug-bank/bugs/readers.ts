@@ -10,7 +10,7 @@ export const READERS: Readonly<Record<string, readonly Bug[]>> = {
       'function-never-commits',
       'the write of a function never loses its answer',
       edit(
-        'runtime-node/simulator/databases/postgres/conversation.ts',
+        'runtime-node/tester/databases/postgres/conversation.ts',
         'syncs > this.#syncs',
         'syncs < this.#syncs',
       ),
@@ -19,7 +19,7 @@ export const READERS: Readonly<Record<string, readonly Bug[]>> = {
       'row-rolls-back',
       'a returned value counts as a rollback',
       edit(
-        'sim/processes/postgres-actions.ts',
+        'sim/tester/processes/postgres-actions.ts',
         "state.tag !== 'ROLLBACK'",
         "!stateText.includes('ROLLBACK')",
       ),
@@ -29,75 +29,79 @@ export const READERS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'line-of-next-statement',
       'a broken connection gives a statement the line of the next one',
-      edit('sim/processes/connections.ts', 'start === end', 'start > end'),
+      edit('sim/tester/processes/connections.ts', 'start === end', 'start > end'),
     ),
   ],
-  'test/runtime-node/simulator/programs/stories.test.ts': [
+  'test/runtime-node/tester/programs/stories.test.ts': [
     bug(
       'guessed-route-shown',
       'a cause names a guessed route',
-      edit('sim/processes/story/hints.ts', 'of ${cause.target}', 'of ${cause.route}'),
+      edit('sim/tester/processes/story/hints.ts', 'of ${cause.target}', 'of ${cause.route}'),
     ),
     bug(
       'log-of-the-start',
       'a server error comes with the log lines of the start',
-      edit('sim/processes/lives.ts', 'atMs >= sentAtMs', 'atMs >= -sentAtMs'),
+      edit('sim/tester/processes/lives.ts', 'atMs >= sentAtMs', 'atMs >= -sentAtMs'),
     ),
   ],
-  'test/runtime-node/simulator/databases/parsers.test.ts': [
+  'test/runtime-node/tester/databases/parsers.test.ts': [
     bug(
       'old-trace-new-commits',
       'a trace of format 7 is replayed with faults at other statements',
-      edit('runtime-node/simulator/databases/postgres/conversation.ts', 'traceFormat > 7', 'traceFormat > 6'),
+      edit('runtime-node/tester/databases/postgres/conversation.ts', 'traceFormat > 7', 'traceFormat > 6'),
     ),
     bug(
       'with-needs-a-sync',
       'a write inside WITH is missed without a sync',
       edit(
-        'runtime-node/simulator/databases/postgres/conversation.ts',
+        'runtime-node/tester/databases/postgres/conversation.ts',
         'hasSynced || hasWritten',
         'hasSynced && hasWritten',
       ),
     ),
   ],
-  'test/runtime-node/simulator/comparison/parsers.test.ts': [
+  'test/runtime-node/tester/comparison/parsers.test.ts': [
     bug(
       'changed-rows-uncounted',
       'only returned rows are counted',
       edit(
-        'sim/protocols/postgres-statements.ts',
+        'sim/tester/protocols/postgres-statements.ts',
         'Math.max(this.#rowsSinceTag',
         'Math.min(this.#rowsSinceTag',
       ),
     ),
   ],
-  'test/sim/processes/protocol-readers.test.ts': [
+  'test/sim/tester/processes/protocol-readers.test.ts': [
     bug(
       'body-counts-as-head',
       'a body can make a connection an event stream',
-      edit('sim/protocols/http.ts', 'EVENT_STREAM.test(answer?.head', 'EVENT_STREAM.test(answer?.body'),
+      edit(
+        'sim/tester/protocols/http.ts',
+        'EVENT_STREAM.test(answer?.head',
+        'EVENT_STREAM.test(answer?.body',
+      ),
     ),
     bug(
       'escape-ends-string',
       'an escaped quote ends a string of SQL',
-      edit('sim/protocols/sql-tokens.ts', '[Ee]', '[X]'),
+      edit('sim/tester/protocols/sql-tokens.ts', '[Ee]', '[X]'),
     ),
     bug(
       'cut-character-decoded',
       'an incomplete character is decoded',
-      edit('sim/protocols/postgres-wire.ts', 'wide.length < length', 'wide.length < 2'),
+      edit('sim/tester/protocols/postgres-wire.ts', 'wide.length < length', 'wide.length < 2'),
     ),
   ],
-  'test/sim/processes/sql-tokens.test.ts': [
+  'test/sim/tester/processes/sql-tokens.test.ts': [
     bug(
       'flat-comments',
       'comments of SQL do not nest',
-      edit('sim/protocols/sql-tokens.ts', 'depth += 1', 'depth += 0'),
+      edit('sim/tester/protocols/sql-tokens.ts', 'depth += 1', 'depth += 0'),
     ),
     bug(
       'merge-only-reads',
       'a merge is no write',
-      edit('sim/protocols/sql-terms.ts', " || before === 'merge'", ''),
+      edit('sim/tester/protocols/sql-terms.ts', " || before === 'merge'", ''),
     ),
   ],
 };

@@ -5,46 +5,46 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('runtime');
 
 export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/simulator/comparison/replay.test.ts': [
+  'test/runtime-node/tester/comparison/replay.test.ts': [
     bug(
       'recorded-error-fails',
       'a status 500 fails although the recording has it',
-      edit('runtime-node/simulator/comparison/recorded-load.ts', 'each.status === status &&', 'false &&'),
+      edit('runtime-node/tester/comparison/recorded-load.ts', 'each.status === status &&', 'false &&'),
     ),
     bug(
       'replay-any-status',
       'a replay with another status counts',
-      edit('runtime-node/simulator/comparison/replay.ts', 'status === got && ', ''),
+      edit('runtime-node/tester/comparison/replay.ts', 'status === got && ', ''),
     ),
     bug(
       'replay-any-redirect',
       'a redirect to the login page counts',
-      edit('runtime-node/simulator/comparison/replay.ts', 'target.endsWith(redirect) ||', 'true ||'),
+      edit('runtime-node/tester/comparison/replay.ts', 'target.endsWith(redirect) ||', 'true ||'),
     ),
     bug(
       'replay-without-write',
       'a replay that no longer writes counts',
-      edit('runtime-node/simulator/comparison/replay.ts', '|| hasWritten(visit)', '|| true'),
+      edit('runtime-node/tester/comparison/replay.ts', '|| hasWritten(visit)', '|| true'),
     ),
     bug(
       'read-stands-for-write',
       'a request that wrote nothing stands in for one that did',
-      edit('runtime-node/simulator/comparison/replay.ts', 'rankOf(visit) === rankOf(example) ||', 'true ||'),
+      edit('runtime-node/tester/comparison/replay.ts', 'rankOf(visit) === rankOf(example) ||', 'true ||'),
     ),
     bug(
       'any-table-counts',
       'a write to any table counts',
-      edit('runtime-node/simulator/comparison/replay.ts', "typeof wrote === 'object'", 'false'),
+      edit('runtime-node/tester/comparison/replay.ts', "typeof wrote === 'object'", 'false'),
     ),
     bug(
       'harmless-request-covers',
       'a harmless request covers for its route',
-      edit('runtime-node/simulator/comparison/replay.ts', 'unwritten(visit, working).length > 0', 'false'),
+      edit('runtime-node/tester/comparison/replay.ts', 'unwritten(visit, working).length > 0', 'false'),
     ),
     bug(
       'few-routes-valid',
       'a few working routes give a verdict',
-      edit('runtime-node/simulator/comparison/replay.ts', 'missing.length > 0 &&', 'false &&'),
+      edit('runtime-node/tester/comparison/replay.ts', 'missing.length > 0 &&', 'false &&'),
     ),
     bug(
       'unlisted-route-valid',
@@ -58,13 +58,13 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'prefix-twice',
       'a path gets the prefix that it has',
-      edit('runtime-node/simulator/comparison/prefix.ts', '.startsWith(`${prefix}/`)', ".startsWith('#')"),
+      edit('runtime-node/tester/comparison/prefix.ts', '.startsWith(`${prefix}/`)', ".startsWith('#')"),
     ),
     bug(
       'login-state-lost',
       'the session of a login is not in the start state',
       edit(
-        'runtime-node/simulator/comparison/start-states.ts',
+        'runtime-node/tester/comparison/start-states.ts',
         'state: service.stores.state, way: []',
         'state, way: []',
       ),
@@ -73,7 +73,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       'seeds-without-login',
       'the seeds do not log in',
       edit(
-        'runtime-node/simulator/comparison/recorded-load.ts',
+        'runtime-node/tester/comparison/recorded-load.ts',
         'request.status, own.login)',
         'request.status)',
       ),
@@ -81,15 +81,15 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'health-path-ignored',
       'a failing page hides that the service is up',
-      edit('runtime-node/simulator/comparison/recorded-load.ts', 'healthPath === undefined ?', 'true ?'),
+      edit('runtime-node/tester/comparison/recorded-load.ts', 'healthPath === undefined ?', 'true ?'),
     ),
   ],
-  'test/runtime-node/simulator/requests/recording/usage.test.ts': [
+  'test/runtime-node/tester/requests/recording/usage.test.ts': [
     bug(
       'count-proves-write',
       'a count of no written rows proves a write',
       edit(
-        'runtime-node/simulator/requests/recording/targets.ts',
+        'runtime-node/tester/requests/recording/targets.ts',
         "!query.slice(select, from).includes('(')",
         'true',
       ),
@@ -97,50 +97,50 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'declared-table-copied',
       'a table that the code only creates is copied',
-      edit('runtime-node/simulator/requests/recording/code-tables.ts', 'QUERY.test(sql)', 'true'),
+      edit('runtime-node/tester/requests/recording/code-tables.ts', 'QUERY.test(sql)', 'true'),
     ),
     bug(
       'queue-tables-lost',
       "the tables of a job queue's package are not copied",
-      edit('runtime-node/simulator/requests/recording/code-tables.ts', 'libraries.has(schema)', 'false'),
+      edit('runtime-node/tester/requests/recording/code-tables.ts', 'libraries.has(schema)', 'false'),
     ),
     bug(
       'foreign-keys-by-name',
       'foreign keys are added in the order of their names',
-      edit('runtime-node/simulator/requests/recording/foreign-keys.ts', 'placeOf(a) - placeOf(b)', '0'),
+      edit('runtime-node/tester/requests/recording/foreign-keys.ts', 'placeOf(a) - placeOf(b)', '0'),
     ),
     bug(
       'column-counts-as-table',
       'a column that is named like a table gets it copied',
-      edit('sim/protocols/sql-terms.ts', 'use = next', "use = next ?? 'read'"),
+      edit('sim/tester/protocols/sql-terms.ts', 'use = next', "use = next ?? 'read'"),
     ),
     bug(
       'referrers-always-copied',
       'each table that refers to a used one is copied',
-      edit('runtime-node/simulator/requests/recording/usage.ts', 'if (isDelete ||', 'if (true ||'),
+      edit('runtime-node/tester/requests/recording/usage.ts', 'if (isDelete ||', 'if (true ||'),
     ),
     bug(
       'trigger-tables-lost',
       'the tables behind a trigger are not copied',
-      edit('runtime-node/simulator/requests/recording/usage.ts', '[each.code, each.onWrite]', '[each.code]'),
+      edit('runtime-node/tester/requests/recording/usage.ts', '[each.code, each.onWrite]', '[each.code]'),
     ),
     bug(
       'late-table-lost',
       'earlier requests lack a table that was read late',
-      edit('runtime-node/simulator/requests/recording/table-lines.ts', ' ?? later.get(key)', ''),
+      edit('runtime-node/tester/requests/recording/table-lines.ts', ' ?? later.get(key)', ''),
     ),
   ],
-  'test/runtime-node/cli/init-private.test.ts': [
+  'test/runtime-node/tester/init/private.test.ts': [
     bug(
       'private-value-copied',
       'a private value stays in a request',
-      edit('runtime-node/cli/sim/init/recording/settings.ts', 'hide(revealed(', '(revealed('),
+      edit('runtime-node/tester/init/recording/settings.ts', 'hide(revealed(', '(revealed('),
     ),
     bug(
       'encoded-value-copied',
       'a private value stays in a Basic login',
       edit(
-        'runtime-node/support/private/private-values.ts',
+        'runtime-node/adapter/support/private/private-values.ts',
         '=== word ? hideValues(plain)',
         "=== '' ? hideValues(plain)",
       ),
@@ -148,45 +148,45 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'part-copied',
       'a part of a private value stays',
-      edit('runtime-node/support/private/private-values.ts', '[...values, ...parts]', 'values'),
+      edit('runtime-node/adapter/support/private/private-values.ts', '[...values, ...parts]', 'values'),
     ),
     bug(
       'signature-copied',
       'a token keeps the signature of a private key',
-      edit('runtime-node/support/private/private-values.ts', 'rest.startsWith(signature)', 'false'),
+      edit('runtime-node/adapter/support/private/private-values.ts', 'rest.startsWith(signature)', 'false'),
     ),
     bug(
       'common-word-hidden',
       'a route is garbled by a private value',
-      edit('runtime-node/support/private/private-values.ts', ' || isCommon(value)', ''),
+      edit('runtime-node/adapter/support/private/private-values.ts', ' || isCommon(value)', ''),
     ),
     bug(
       'late-secret-taken',
       'the service gets a secret that has signed nothing',
-      edit('runtime-node/cli/sim/init/recording/settings.ts', 'signs(saved) &&', 'false &&'),
+      edit('runtime-node/tester/init/recording/settings.ts', 'signs(saved) &&', 'false &&'),
     ),
     bug(
       'schema-has-private-value',
       'a private value stays in the schema',
-      edit('runtime-node/simulator/requests/recording/schema-file.ts', 'hide(headOf(', '(headOf('),
+      edit('runtime-node/tester/requests/recording/schema-file.ts', 'hide(headOf(', '(headOf('),
     ),
     bug(
       'old-edit-overwritten',
       'a second --force overwrites the edited file',
-      edit('runtime-node/cli/sim/init/old-files.ts', 'if (!isSpare)', 'if (false)'),
+      edit('runtime-node/tester/init/old-files.ts', 'if (!isSpare)', 'if (false)'),
     ),
     bug(
       'old-files-pile-up',
       'each recording leaves another copy',
-      edit('runtime-node/cli/sim/init/old-files.ts', 'isUnedited(text)', 'false'),
+      edit('runtime-node/tester/init/old-files.ts', 'isUnedited(text)', 'false'),
     ),
   ],
-  'test/runtime-node/cli/init-trial.test.ts': [
+  'test/runtime-node/tester/init/trial.test.ts': [
     bug(
       'example-port-overruled',
       'the own port replaces the example for another service',
       edit(
-        'runtime-node/cli/sim/init/trial/corrections.ts',
+        'runtime-node/tester/init/trial/corrections.ts',
         'exampleValue(project, name) ?? (isOwnPort',
         '(isOwnPort',
       ),
@@ -194,46 +194,42 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'any-port-is-own',
       'the port of another service becomes the own',
-      edit('runtime-node/cli/sim/init/port.ts', 'USUAL_NAME.test(each)', "each.endsWith('PORT')"),
+      edit('runtime-node/tester/init/port.ts', 'USUAL_NAME.test(each)', "each.endsWith('PORT')"),
     ),
     bug(
       'failed-trial-names-no-cause',
       'a trial without data to compare reports only that its requests succeed',
-      edit(
-        'runtime-node/cli/sim/init/trial/advice.ts',
-        '    seesNoData(replay)',
-        '    seesNoData(undefined)',
-      ),
+      edit('runtime-node/tester/init/trial/advice.ts', '    seesNoData(replay)', '    seesNoData(undefined)'),
     ),
     bug(
       'moved-build-missed',
       'a build of Next.js in another folder is missed',
-      edit('runtime-node/cli/sim/init/next-build.ts', '[place, ...below(place)]', '[place]'),
+      edit('runtime-node/tester/init/next-build.ts', '[place, ...below(place)]', '[place]'),
     ),
     bug(
       'build-untried',
       'the build is not tried when the sources miss a file',
-      edit('runtime-node/cli/sim/init/trial/corrections.ts', 'entry !== guess.entry', 'false'),
+      edit('runtime-node/tester/init/trial/corrections.ts', 'entry !== guess.entry', 'false'),
     ),
     bug(
       'pushed-schema-kept',
       "a schema stays although the service's migrations fail on it",
-      edit('runtime-node/cli/sim/init/trial/corrections.ts', 'failsToMigrate(evidence)', 'false'),
+      edit('runtime-node/tester/init/trial/corrections.ts', 'failsToMigrate(evidence)', 'false'),
     ),
     bug(
       'role-is-superuser',
       "the tests' role becomes a superuser",
-      edit('runtime-node/cli/sim/init/as-tested.ts', "guess.schema.type !== 'recorded' &&", 'true &&'),
+      edit('runtime-node/tester/init/as-tested.ts', "guess.schema.type !== 'recorded' &&", 'true &&'),
     ),
     bug(
       'superuser-despite-policies',
       'a superuser stands in despite row-level security',
-      edit('runtime-node/cli/sim/init/trial/server-corrections.ts', "option === 'user' &&", 'false &&'),
+      edit('runtime-node/tester/init/trial/server-corrections.ts', "option === 'user' &&", 'false &&'),
     ),
     bug(
       'prefix-for-all-routes',
       'a route that works gets the prefix too',
-      edit('runtime-node/cli/sim/init/trial/prefixes.ts', '!byRoute.has(step.route) &&', 'false &&'),
+      edit('runtime-node/tester/init/trial/prefixes.ts', '!byRoute.has(step.route) &&', 'false &&'),
     ),
   ],
   'test/outside/pull-request.test.ts': [
@@ -251,13 +247,13 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'session-end-unseen',
       'the recorder waits for the answer of an ended session',
-      edit('runtime-node/simulator/requests/recording/preload/connections.ts', 'connection.ended();', ''),
+      edit('runtime-node/tester/requests/recording/preload/connections.ts', 'connection.ended();', ''),
     ),
     bug(
       'fatal-error-hidden',
       'the recorder hides why a session ends',
       edit(
-        'runtime-node/simulator/requests/recording/preload/connections.ts',
+        'runtime-node/tester/requests/recording/preload/connections.ts',
         "errorOf(body).severity !== 'ERROR'",
         'false',
       ),
@@ -266,27 +262,23 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       'recorder-idles-out',
       "the recorder's transaction can time out",
       edit(
-        'runtime-node/simulator/requests/recording/preload/session.ts',
+        'runtime-node/tester/requests/recording/preload/session.ts',
         "session_timeout: '0'",
         "session_timeout: '1h'",
       ),
     ),
   ],
-  'test/runtime-node/simulator/requests/recording/recorder.test.ts': [
+  'test/runtime-node/tester/requests/recording/recorder.test.ts': [
     bug(
       'probe-recorded',
       'a request that no handler reads is recorded',
-      edit(
-        'runtime-node/simulator/requests/recording/preload/handlers.ts',
-        'streamed !== undefined',
-        'false',
-      ),
+      edit('runtime-node/tester/requests/recording/preload/handlers.ts', 'streamed !== undefined', 'false'),
     ),
     bug(
       'stream-locked',
       "the recorder locks a request's stream",
       edit(
-        'runtime-node/simulator/requests/recording/preload/handlers.ts',
+        'runtime-node/tester/requests/recording/preload/handlers.ts',
         'highWaterMark: 0',
         'highWaterMark: 1',
       ),
@@ -294,18 +286,18 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'job-write-counts',
       "a job's write counts for an open request",
-      edit('runtime-node/simulator/requests/recording/assemble.ts', 'event.isTraced || ', 'true || '),
+      edit('runtime-node/tester/requests/recording/assemble.ts', 'event.isTraced || ', 'true || '),
     ),
     bug(
       'lost-context-hides-write',
       'no request writes if the driver loses contexts',
-      edit('runtime-node/simulator/requests/recording/assemble.ts', 'traced.size > 1', 'true'),
+      edit('runtime-node/tester/requests/recording/assemble.ts', 'traced.size > 1', 'true'),
     ),
     bug(
       'answer-in-socket-context',
       'a queued statement loses its request',
       edit(
-        'runtime-node/simulator/requests/recording/preload/statements.ts',
+        'runtime-node/tester/requests/recording/preload/statements.ts',
         'this.reader.journal.cause.run(this.#latest.cause, work)',
         'work()',
       ),
@@ -313,22 +305,18 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'job-mock-is-service',
       "a job's mock counts as the service",
-      edit('runtime-node/simulator/requests/recording/assemble.ts', 'traced.length > 0', 'false'),
+      edit('runtime-node/tester/requests/recording/assemble.ts', 'traced.length > 0', 'false'),
     ),
     bug(
       'job-call-lost',
       "a mock's answer to a job is dropped",
-      edit(
-        'runtime-node/simulator/requests/recording/outside.ts',
-        '!knownPorts.has(port)',
-        '!event.isInside',
-      ),
+      edit('runtime-node/tester/requests/recording/outside.ts', '!knownPorts.has(port)', '!event.isInside'),
     ),
     bug(
       'worker-variables-lost',
       'a process without requests records no variables',
       edit(
-        'runtime-node/simulator/requests/recording/preload/calls.ts',
+        'runtime-node/tester/requests/recording/preload/calls.ts',
         'journal.writeVariables(variables);',
         '',
       ),
@@ -337,7 +325,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       'empty-update-writes',
       'an update of no row counts as a write',
       edit(
-        'runtime-node/simulator/requests/recording/preload/statements.ts',
+        'runtime-node/tester/requests/recording/preload/statements.ts',
         'changesRows && !isOpaque',
         '!isOpaque',
       ),
@@ -345,99 +333,99 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'only-schema-renamed',
       "a service's own schema is renamed",
-      edit('runtime-node/simulator/requests/recording/worker-schemas.ts', '.size < 2', '.size < 1'),
+      edit('runtime-node/tester/requests/recording/worker-schemas.ts', '.size < 2', '.size < 1'),
     ),
   ],
-  'test/runtime-node/simulator/requests/exchanges.test.ts': [
+  'test/runtime-node/tester/requests/exchanges.test.ts': [
     bug(
       'echo-is-source',
       'an id is linked to an answer that only repeats it',
-      edit('runtime-node/simulator/requests/exchanges.ts', 'taken?.isWrite === true', 'false'),
+      edit('runtime-node/tester/requests/exchanges.ts', 'taken?.isWrite === true', 'false'),
     ),
     bug(
       'end-is-relation',
       'a transfer is sent from the id of a transfer',
-      edit('runtime-node/simulator/requests/exchanges.ts', '!fields.has(field)', 'true'),
+      edit('runtime-node/tester/requests/exchanges.ts', '!fields.has(field)', 'true'),
     ),
     bug(
       'given-end-linked',
       'the id of an older row is linked to a new thing',
-      edit('runtime-node/simulator/requests/exchanges.ts', 'this.#givenEnds.has(text)', 'false'),
+      edit('runtime-node/tester/requests/exchanges.ts', 'this.#givenEnds.has(text)', 'false'),
     ),
     bug(
       'count-linked',
       'a count is linked as an id',
-      edit('runtime-node/simulator/requests/exchanges.ts', 'SINGULAR.test(field)', 'true'),
+      edit('runtime-node/tester/requests/exchanges.ts', 'SINGULAR.test(field)', 'true'),
     ),
     bug(
       'parent-of-any-kind',
       'a parent is linked to another kind of thing',
-      edit('runtime-node/simulator/requests/exchanges.ts', 'OF_SUBJECT.test(hint)', "hint === 'id'"),
+      edit('runtime-node/tester/requests/exchanges.ts', 'OF_SUBJECT.test(hint)', "hint === 'id'"),
     ),
     bug(
       'number-is-id',
       'a field `number` is linked to an id',
-      edit('runtime-node/simulator/requests/exchanges.ts', 'place.toLowerCase().endsWith(hint)', 'true'),
+      edit('runtime-node/tester/requests/exchanges.ts', 'place.toLowerCase().endsWith(hint)', 'true'),
     ),
     bug(
       'route-word-linked',
       'a word of a route is linked',
-      edit('runtime-node/simulator/requests/exchanges.ts', ' && !isOfRoute', ''),
+      edit('runtime-node/tester/requests/exchanges.ts', ' && !isOfRoute', ''),
     ),
   ],
-  'test/runtime-node/cli/init-deployment.test.ts': [
+  'test/runtime-node/tester/init/deployment.test.ts': [
     bug(
       'last-fly-service-counts',
       'only the last service of fly.toml gives replicas',
-      edit('runtime-node/cli/sim/init/deployment/platforms.ts', '...counts)', '...counts.slice(-1))'),
+      edit('runtime-node/tester/init/deployment/platforms.ts', '...counts)', '...counts.slice(-1))'),
     ),
     bug(
       'broken-deployment-silent',
       'a broken deployment file gets no note',
-      edit('runtime-node/cli/sim/init/deployment/search.ts', 'COUNT.test(text)', 'false'),
+      edit('runtime-node/tester/init/deployment/search.ts', 'COUNT.test(text)', 'false'),
     ),
     bug(
       'deployment-line-ends',
       'a carriage return ends no line',
-      edit('runtime-node/cli/sim/init/deployment/search.ts', '/\\r\\n?/g', '/\\r\\n/g'),
+      edit('runtime-node/tester/init/deployment/search.ts', '/\\r\\n?/g', '/\\r\\n/g'),
     ),
     bug(
       'database-replicas-count',
       "the service gets its database's replicas",
-      edit('runtime-node/cli/sim/init/deployment/ownership.ts', 'all.filter(isOwn)', 'all'),
+      edit('runtime-node/tester/init/deployment/ownership.ts', 'all.filter(isOwn)', 'all'),
     ),
     bug(
       'doubtful-replicas-count',
       'one of several processes is taken for the service',
-      edit('runtime-node/cli/sim/init/deployment/deployment.ts', 'fit(other) < fit(each)', 'true'),
+      edit('runtime-node/tester/init/deployment/deployment.ts', 'fit(other) < fit(each)', 'true'),
     ),
     bug(
       'disabled-autoscaler-counts',
       'a disabled autoscaler gives replicas',
-      edit('runtime-node/cli/sim/init/deployment/containers.ts', "=== 'true'", "!== ''"),
+      edit('runtime-node/tester/init/deployment/containers.ts', "=== 'true'", "!== ''"),
     ),
     bug(
       'replicas-unbounded',
       'each replica gets a host',
-      edit('runtime-node/cli/sim/init/hosts.ts', 'Math.min(count, MAX_REPLICAS)', 'count'),
+      edit('runtime-node/tester/init/hosts.ts', 'Math.min(count, MAX_REPLICAS)', 'count'),
     ),
     bug(
       'worker-secret-copied',
       "a worker's secret gets into the system file",
-      edit('runtime-node/cli/sim/init/deployment/deployment.ts', '!isSecret(name)', 'true'),
+      edit('runtime-node/tester/init/deployment/deployment.ts', '!isSecret(name)', 'true'),
     ),
     bug(
       'failing-worker-kept',
       'a worker that fails stays in the system',
-      edit('runtime-node/cli/sim/init/trial/deployed.ts', '!isBetter(evidence, found)', 'true'),
+      edit('runtime-node/tester/init/trial/deployed.ts', '!isBetter(evidence, found)', 'true'),
     ),
   ],
-  'test/runtime-node/simulator/programs/remembered-hashes.test.ts': [
+  'test/runtime-node/tester/programs/remembered-hashes.test.ts': [
     bug(
       'remembered-hash-shared',
       'a program can overwrite a remembered hash',
       edit(
-        'runtime-node/simulator/programs/node/crypto/remembered.ts',
+        'runtime-node/tester/programs/node/crypto/remembered.ts',
         'Buffer.from(new Uint8Array(result).buffer)',
         'result',
       ),
@@ -445,16 +433,12 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'hashes-unbounded',
       'no remembered hash is dropped',
-      edit(
-        'runtime-node/simulator/programs/node/crypto/remembered.ts',
-        'known.size > MAX_REMEMBERED',
-        'false',
-      ),
+      edit('runtime-node/tester/programs/node/crypto/remembered.ts', 'known.size > MAX_REMEMBERED', 'false'),
     ),
     bug(
       'hash-ignores-getter',
       'options with different getters share a hash',
-      edit('runtime-node/simulator/programs/node/crypto/remembered.ts', "'value' in field", 'true'),
+      edit('runtime-node/tester/programs/node/crypto/remembered.ts', "'value' in field", 'true'),
     ),
   ],
   'test/core/node/unknown-outcomes.test.ts': [
@@ -468,47 +452,43 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'default-rows-stay',
       'a service starts with default rows that the tests never had',
-      edit('runtime-node/cli/sim/init/trial/trial.ts', '? filled : []', '? [] : []'),
+      edit('runtime-node/tester/init/trial/trial.ts', '? filled : []', '? [] : []'),
     ),
     bug(
       'text-of-dump-cut',
       'a line inside a string is left out of the dump',
-      edit('runtime-node/simulator/databases/postgres/sql-script.ts', 'at > index', 'false'),
+      edit('runtime-node/tester/databases/postgres/sql-script.ts', 'at > index', 'false'),
     ),
     bug(
       'dotted-schema-split',
       'a schema is split at its dot',
-      edit('runtime-node/simulator/requests/recording/preload/catalog.ts', "s.nspname like '%.%'", 'false'),
+      edit('runtime-node/tester/requests/recording/preload/catalog.ts', "s.nspname like '%.%'", 'false'),
     ),
     bug(
       'driver-timeout-copied',
       "a driver's timeout becomes that of the database",
-      edit(
-        'runtime-node/simulator/requests/recording/preload/catalog.ts',
-        "'lock', 'statement', ",
-        "'lock', ",
-      ),
+      edit('runtime-node/tester/requests/recording/preload/catalog.ts', "'lock', 'statement', ", "'lock', "),
     ),
     bug(
       'answers-of-another-test',
       'all requests get the first answer of a mock',
-      edit('runtime-node/simulator/requests/recording/assemble.ts', 'answers.length > 0', 'false'),
+      edit('runtime-node/tester/requests/recording/assemble.ts', 'answers.length > 0', 'false'),
     ),
     bug(
       'login-stub-unused',
       'a stubbed login is not replayed',
-      edit('runtime-node/cli/sim/init/trial/corrections.ts', 'TRIED_STUBS = 3', 'TRIED_STUBS = 0'),
+      edit('runtime-node/tester/init/trial/corrections.ts', 'TRIED_STUBS = 3', 'TRIED_STUBS = 0'),
     ),
     bug(
       'server-isolation-lost',
       "the settings of the tests' server are not copied",
-      edit('runtime-node/simulator/requests/recording/preload/catalog.ts', 'reset_val <> boot_val', 'false'),
+      edit('runtime-node/tester/requests/recording/preload/catalog.ts', 'reset_val <> boot_val', 'false'),
     ),
     bug(
       'no-start-invalid',
       'a service that does not start is invalid',
       edit(
-        'runtime-node/simulator/programs/calm-run.ts',
+        'runtime-node/tester/programs/calm-run.ts',
         'await doesNotStart(system, scenario, failure.property)',
         'false',
       ),
@@ -516,18 +496,18 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'script-unconfined',
       'an unnamed script reaches other computers',
-      edit('runtime-node/cli/sim/init/requests.ts', '!isExpected && ask === undefined', 'false'),
+      edit('runtime-node/tester/init/requests.ts', '!isExpected && ask === undefined', 'false'),
     ),
     bug(
       'raw-parameter-untyped',
       "Prisma's raw parameters are texts",
-      edit('runtime-node/simulator/programs/prisma/adapter.ts', 'ids.length > 0', 'false'),
+      edit('runtime-node/tester/programs/prisma/adapter.ts', 'ids.length > 0', 'false'),
     ),
 
     bug(
       'job-tables-lost',
       'the tables of a background job are not copied',
-      edit('runtime-node/simulator/requests/recording/assemble.ts', '[...used, ...ofCode]', 'used'),
+      edit('runtime-node/tester/requests/recording/assemble.ts', '[...used, ...ofCode]', 'used'),
     ),
   ],
   'test/runtime-node/cli/init.long.test.ts': [
@@ -541,47 +521,47 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'dry-run-unrestricted',
       'observing a start script changes files',
-      edit('runtime-node/cli/sim/init/dry-run.ts', 'set -fr', 'set -f'),
+      edit('runtime-node/tester/init/dry-run.ts', 'set -fr', 'set -f'),
     ),
     bug(
       'ignored-compose-shared',
       'an ignored compose file counts as committed',
-      edit('runtime-node/cli/sim/init/project.ts', 'isIgnored(folder, name)', 'false'),
+      edit('runtime-node/tester/init/project.ts', 'isIgnored(folder, name)', 'false'),
     ),
     bug(
       'untaken-replicas-untold',
       'replicas that are not taken go unmentioned',
-      edit('runtime-node/cli/sim/init/deployment/deployment.ts', 'others.length > 0', 'false'),
+      edit('runtime-node/tester/init/deployment/deployment.ts', 'others.length > 0', 'false'),
     ),
   ],
-  'test/runtime-node/cli/init-recording.test.ts': [
+  'test/runtime-node/tester/init/recording.test.ts': [
     bug(
       'script-unasked',
       'an unnamed script runs without a question',
-      edit('runtime-node/cli/sim/init/requests.ts', "isExpected: name === 'test'", 'isExpected: true'),
+      edit('runtime-node/tester/init/requests.ts', "isExpected: name === 'test'", 'isExpected: true'),
     ),
   ],
-  'test/runtime-node/simulator/programs/stand-ins.test.ts': [
+  'test/runtime-node/tester/programs/stand-ins.test.ts': [
     bug(
       'telemetry-refused',
       'an addon for telemetry stops the service',
-      edit('runtime-node/simulator/programs/loader/addons.ts', "TELEMETRY.test(owner ?? '')", 'false'),
+      edit('runtime-node/tester/programs/loader/addons.ts', "TELEMETRY.test(owner ?? '')", 'false'),
     ),
     bug(
       'old-prisma-swapped',
       'the engine of any Prisma is swapped',
-      edit('runtime-node/simulator/programs/loader/prisma.ts', '!isSwappable(version)', 'false'),
+      edit('runtime-node/tester/programs/loader/prisma.ts', '!isSwappable(version)', 'false'),
     ),
     bug(
       'tsconfig-references-ignored',
       'a referenced tsconfig is ignored',
-      edit('runtime-node/modules/local-imports.ts', '[nearest, ...referenced]', '[nearest]'),
+      edit('runtime-node/service/modules/local-imports.ts', '[nearest, ...referenced]', '[nearest]'),
     ),
     bug(
       'tsconfig-root-paths-ignored',
       'a referenced tsconfig hides the paths of the root',
       edit(
-        'runtime-node/modules/local-imports.ts',
+        'runtime-node/service/modules/local-imports.ts',
         '[tsconfigOf(parent), nearestTsconfig(parent)]',
         '[tsconfigOf(parent)]',
       ),
@@ -591,19 +571,19 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'lost-byte-is-stored',
       'a byte that is no text becomes U+FFFD in a secret or a script',
-      edit('runtime-node/support/decode-text.ts', 'fatal = true', 'fatal = false'),
+      edit('runtime-node/adapter/support/decode-text.ts', 'fatal = true', 'fatal = false'),
     ),
   ],
   'test/runtime-node/cli/load-module.test.ts': [
     bug(
       'wide-tsconfig-ignored',
       'a tsconfig.json in UTF-16 is ignored',
-      edit('runtime-node/modules/tsconfig-files.ts', '!this.has(key)', 'this.has(key)'),
+      edit('runtime-node/service/modules/tsconfig-files.ts', '!this.has(key)', 'this.has(key)'),
     ),
     bug(
       'source-refused-for-a-byte',
       'a foreign byte in a comment refuses a source',
-      edit('runtime-node/support/decode-text.ts', 'decoderFor(bytes, false)', 'decoderFor(bytes)'),
+      edit('runtime-node/adapter/support/decode-text.ts', 'decoderFor(bytes, false)', 'decoderFor(bytes)'),
     ),
   ],
   'test/sim/check/history-files/lost-bytes.test.ts': [
@@ -613,42 +593,38 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/check/history-files/read.ts', 'text.includes(LOST_BYTE)', 'false'),
     ),
   ],
-  'test/runtime-node/support/table.test.ts': [
+  'test/runtime-node/adapter/support/table.test.ts': [
     bug(
       'wide-cell-shifts-row',
       'a wide character shifts its row',
-      edit('runtime-node/support/table.ts', 'columns - stringWidth(text)', 'columns - text.length'),
+      edit('runtime-node/adapter/support/table.ts', 'columns - stringWidth(text)', 'columns - text.length'),
     ),
   ],
-  'test/runtime-node/support/memory-limit.test.ts': [
+  'test/runtime-node/adapter/support/memory-limit.test.ts': [
     bug(
       'soft-limit-counts',
       'the reservation of a container counts as its limit',
-      edit('runtime-node/support/memory-limit.ts', 'return hard;', 'return given;'),
+      edit('runtime-node/adapter/support/memory-limit.ts', 'return hard;', 'return given;'),
     ),
   ],
-  'test/runtime-node/simulator/requests/recording/stubs.test.ts': [
+  'test/runtime-node/tester/requests/recording/stubs.test.ts': [
     bug(
       'unlinked-request-lost',
       'an injected request without a link is lost',
-      edit(
-        'runtime-node/simulator/requests/recording/preload/servers.ts',
-        'linked?.url === undefined',
-        'false',
-      ),
+      edit('runtime-node/tester/requests/recording/preload/servers.ts', 'linked?.url === undefined', 'false'),
     ),
   ],
   'test/outside/init-calm-run.test.ts': [
     bug(
       'field-as-error',
       'a field of an error is shown in place of its message',
-      edit('runtime-node/cli/sim/init/trial/recorder.ts', '!FIELD.test(line)', 'true'),
+      edit('runtime-node/tester/init/trial/recorder.ts', '!FIELD.test(line)', 'true'),
     ),
     bug(
       'schema-error-lacks-server',
       'a broken schema counts as a missing Postgres',
       edit(
-        'runtime-node/cli/sim/init/trial/calm-run.ts',
+        'runtime-node/tester/init/trial/calm-run.ts',
         'causeOf(error, Unavailable)',
         'causeOf(error, Error)',
       ),
@@ -656,7 +632,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'ended-worker-unseen',
       'the trial misses the end of a worker',
-      edit('runtime-node/cli/sim/init/trial/recorder.ts', 'this.#exits.has(state.name)', 'false'),
+      edit('runtime-node/tester/init/trial/recorder.ts', 'this.#exits.has(state.name)', 'false'),
     ),
   ],
 };

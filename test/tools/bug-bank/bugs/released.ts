@@ -16,7 +16,7 @@ export const RELEASED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'read-times-out-behind-itself',
       'a read of many partitions gives up while it waits for its own pages',
-      edit('runtime-node/http/reading.ts', 'if (!isOldest(entry)) ', ''),
+      edit('runtime-node/service/http/reading.ts', 'if (!isOldest(entry)) ', ''),
     ),
   ],
   'test/runtime-node/store/limits/waiting-bodies.test.ts': [
@@ -28,12 +28,12 @@ export const RELEASED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'small-body-is-refused',
       'a small body does not wait for room',
-      edit('runtime-node/http/body.ts', 'parsing.wait(bytes, textBytes)', 'undefined'),
+      edit('runtime-node/service/http/body.ts', 'parsing.wait(bytes, textBytes)', 'undefined'),
     ),
     bug(
       'given-room-shrinks',
       'a full heap lowers a given maxParsedBytes',
-      edit('runtime-node/http/client-port.ts', 'asked.maxParsedBytes === undefined', 'true'),
+      edit('runtime-node/service/http/client-port.ts', 'asked.maxParsedBytes === undefined', 'true'),
     ),
   ],
 };

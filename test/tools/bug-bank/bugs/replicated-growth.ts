@@ -50,7 +50,7 @@ export const REPLICATED_GROWTH: Readonly<Record<string, readonly Bug[]>> = {
       core('requests', 'work.now.monotonic + longWaitMsOf(request)', 'work.now.monotonic'),
     ),
   ],
-  'test/runtime-node/machines/replicated-windows.test.ts': [
+  'test/runtime-node/service/machines/replicated-windows.test.ts': [
     bug(
       'replicated-call-begun-twice',
       'a call is loaded again when the backlog has ended',

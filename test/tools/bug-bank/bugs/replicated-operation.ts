@@ -80,12 +80,12 @@ export const REPLICATED_OPERATION: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/recovery/replicated.ts', '!acceptsOtherState', 'false'),
     ),
   ],
-  'test/runtime-node/machines/replicated-operation.test.ts': [
+  'test/runtime-node/service/machines/replicated-operation.test.ts': [
     bug(
       'unused-setting-accepted',
       'a machine starts with a setting that it does not use',
       edit(
-        'runtime-node/machines/settings.ts',
+        'runtime-node/service/machines/settings.ts',
         'return noEffectOf(`the setting ${name}`, isReplicated);',
         'continue;',
       ),
@@ -98,12 +98,16 @@ export const REPLICATED_OPERATION: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-may-stop-twice',
       'a node that was just stopped counts for the quorum',
-      edit('runtime-node/machines/operator-routes.ts', '(heardMsAgo ?? Infinity) <= waitedMs', 'true'),
+      edit(
+        'runtime-node/service/machines/operator-routes.ts',
+        '(heardMsAgo ?? Infinity) <= waitedMs',
+        'true',
+      ),
     ),
     bug(
       'replicated-copy-calls-original',
       'a moved cluster calls its old addresses',
-      edit('runtime-node/machines/addresses.ts', 'hasMoved && flags.has(node)', 'false'),
+      edit('runtime-node/service/machines/addresses.ts', 'hasMoved && flags.has(node)', 'false'),
     ),
   ],
 };

@@ -322,16 +322,16 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/watches.ts', "watchers < limitOf(work.state.tuning, 'watches')", 'watchers >= 0'),
     ),
   ],
-  'test/runtime-node/machines/replicated-embedded.test.ts': [
+  'test/runtime-node/service/machines/replicated-embedded.test.ts': [
     bug(
       'replicated-roster-keeps-port-0',
       'a node that began on any free port stays listed with port 0',
-      edit('runtime-node/machines/addresses.ts', 'address.port === 0 ?', 'address.port < 0 ?'),
+      edit('runtime-node/service/machines/addresses.ts', 'address.port === 0 ?', 'address.port < 0 ?'),
     ),
     bug(
       'replicated-header-ignored',
       'a command with the same Idempotency-Key runs twice',
-      edit('runtime-node/machines/api.ts', 'key === undefined', 'true'),
+      edit('runtime-node/service/machines/api.ts', 'key === undefined', 'true'),
     ),
     bug(
       'replicated-header-is-another-key',
@@ -385,16 +385,16 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/used-keys.ts', 'id.startsWith(USER_KEY_PREFIX) || ', ''),
     ),
   ],
-  'test/runtime-node/machines/replicated-warnings.test.ts': [
+  'test/runtime-node/service/machines/replicated-warnings.test.ts': [
     bug(
       'replicated-small-disk-is-low',
       'a small disk always gets a warning',
-      edit('runtime-node/machines/low-disk.ts', 'Math.min', 'Math.max'),
+      edit('runtime-node/service/machines/low-disk.ts', 'Math.min', 'Math.max'),
     ),
     bug(
       'replicated-status-silent',
       'the status hides a failed migration',
-      edit('runtime-node/machines/replicated-health.ts', 'warnings.push(text)', 'text'),
+      edit('runtime-node/service/machines/replicated-health.ts', 'warnings.push(text)', 'text'),
     ),
   ],
   'test/sim/replicated/services.test.ts': [

@@ -3,14 +3,14 @@
 import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const bug = bugsOf('runtime');
-const HOST = 'runtime-node/host/host.ts';
+const HOST = 'runtime-node/adapter/host/host.ts';
 
 export const RUNTIME: readonly Bug[] = [
   bug(
     'client-repeats-with-new-id',
     'the client repeats a write under a new operation id',
     edit(
-      'runtime-node/client/http-port.ts',
+      'runtime-node/store/client/http-port.ts',
       'withMark(body, mark), mayJoin,',
       'withMark(text === undefined || body === text ? body : withOperationId(text), mark), mayJoin,',
     ),
@@ -19,7 +19,7 @@ export const RUNTIME: readonly Bug[] = [
     'client-denies-lost-write',
     'the client says that a write without an answer had no effect',
     edit(
-      'runtime-node/client/retry-policy.ts',
+      'runtime-node/store/client/retry-policy.ts',
       'isOutcomeUnknown: isInDoubt() && isWrite,',
       'isOutcomeUnknown: false,',
     ),
@@ -28,7 +28,7 @@ export const RUNTIME: readonly Bug[] = [
     'client-denies-unknown-script',
     'the client says that every errored script had no effect',
     edit(
-      'runtime-node/client/scripts.ts',
+      'runtime-node/store/client/scripts.ts',
       'isOutcomeUnknown: isUnknownOutcome(settled.answer),',
       'isOutcomeUnknown: false,',
     ),
@@ -36,7 +36,11 @@ export const RUNTIME: readonly Bug[] = [
   bug(
     'client-repeats-unknown-batch',
     'the client repeats a batch whose writes may have taken effect',
-    edit('runtime-node/client/retry-policy.ts', 'mayRepeat || isUnknownOutcome(got.answer)', 'mayRepeat'),
+    edit(
+      'runtime-node/store/client/retry-policy.ts',
+      'mayRepeat || isUnknownOutcome(got.answer)',
+      'mayRepeat',
+    ),
   ),
   bug(
     'unknown-command-retried',
@@ -47,16 +51,20 @@ export const RUNTIME: readonly Bug[] = [
     'client-lease-from-answer',
     'the client counts a lease from the answer, not from the request',
     edit(
-      'runtime-node/client/lock-grant.ts',
+      'runtime-node/store/client/lock-grant.ts',
       'const endsAt = startedAt +',
       'const endsAt = performance.now() +',
     ),
-    edit('runtime-node/client/lock-grant.ts', 'settled.startedAt + suspendedBefore', 'leaseClock()'),
+    edit('runtime-node/store/client/lock-grant.ts', 'settled.startedAt + suspendedBefore', 'leaseClock()'),
   ),
   bug(
     'client-watch-forgets-cursors',
     'a watch goes on at another node without its cursors',
-    edit('runtime-node/client/watch.ts', 'resumeFrom, cursors: cursors() }', 'resumeFrom, cursors: [] }'),
+    edit(
+      'runtime-node/store/client/watch.ts',
+      'resumeFrom, cursors: cursors() }',
+      'resumeFrom, cursors: [] }',
+    ),
   ),
   bug(
     'host-sends-before-sync',
@@ -71,6 +79,10 @@ export const RUNTIME: readonly Bug[] = [
   bug(
     'log-not-synced',
     'a record of the log is acknowledged without a sync',
-    edit('runtime-node/storage/synced-write.ts', 'constants.O_RDWR | constants.O_DSYNC', 'constants.O_RDWR'),
+    edit(
+      'runtime-node/adapter/storage/synced-write.ts',
+      'constants.O_RDWR | constants.O_DSYNC',
+      'constants.O_RDWR',
+    ),
   ),
 ].map((mistake) => under('runtime', mistake));

@@ -66,21 +66,21 @@ export const STOPPING_REQUESTS: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/room.ts', 'if (isRecent) fitDisk', 'if (false) fitDisk'),
     ),
   ],
-  'test/runtime-node/host/supervisor.test.ts': [
+  'test/runtime-node/adapter/host/supervisor.test.ts': [
     bug(
       'running-call-begun-elsewhere',
       'a second attempt takes an endless call to the next node',
-      edit('runtime-node/host/running-calls.ts', 'at >= run.heldFrom', 'false'),
+      edit('runtime-node/adapter/host/running-calls.ts', 'at >= run.heldFrom', 'false'),
     ),
     bug(
       'fatal-call-begun-elsewhere',
       'a call that has ended its node goes on to the next',
-      edit('runtime-node/host/running-calls.ts', "return 'fatal'", 'continue'),
+      edit('runtime-node/adapter/host/running-calls.ts', "return 'fatal'", 'continue'),
     ),
     bug(
       'quick-call-blamed',
       'the last of many quick calls is named as the long one',
-      edit('runtime-node/host/supervisor.ts', 'now() - last.at >= NAMED_AFTER_MS', 'true'),
+      edit('runtime-node/adapter/host/supervisor.ts', 'now() - last.at >= NAMED_AFTER_MS', 'true'),
     ),
   ],
 };

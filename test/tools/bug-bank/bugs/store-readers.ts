@@ -4,9 +4,9 @@ import { bugsOf, edit, type Bug } from './bug.js';
 
 const bug = bugsOf('upgrades');
 const CONVERTED = 'core/versions/migrations/converted-version.ts';
-const OLDER = 'runtime-node/storage/migrations/older-version.ts';
-const OLD_LOG = 'runtime-node/storage/migrations/log-in-database.ts';
-const PEERS = 'runtime-node/upgrades/peer-versions.ts';
+const OLDER = 'runtime-node/adapter/storage/migrations/older-version.ts';
+const OLD_LOG = 'runtime-node/adapter/storage/migrations/log-in-database.ts';
+const PEERS = 'runtime-node/adapter/upgrades/peer-versions.ts';
 
 export const STORE_READERS: Readonly<Record<string, readonly Bug[]>> = {
   'test/core/node/upgrade.test.ts': [
@@ -30,7 +30,7 @@ export const STORE_READERS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'version-key-of-user',
       "a user's machine raises the format of its folder with a key",
-      edit('runtime-node/storage/open.ts', 'options.storesVersion === true &&', ''),
+      edit('runtime-node/adapter/storage/open.ts', 'options.storesVersion === true &&', ''),
     ),
   ],
   'test/runtime-node/store/storage/format-8.long.test.ts': [
@@ -38,7 +38,7 @@ export const STORE_READERS: Readonly<Record<string, readonly Bug[]>> = {
       'old-records-not-read',
       'the records that an earlier release has left in LevelDB are not found',
       edit(
-        'runtime-node/storage/filed-records.ts',
+        'runtime-node/adapter/storage/filed-records.ts',
         'place.file === removedFile) return own;',
         'place.file === removedFile) return undefined;',
       ),
@@ -59,7 +59,7 @@ export const STORE_READERS: Readonly<Record<string, readonly Bug[]>> = {
       'half-moved-log-is-used',
       'a start uses a log that a crash has left half copied',
       edit(
-        'runtime-node/storage/claim.ts',
+        'runtime-node/adapter/storage/claim.ts',
         'return moveLogToFiles(database, folder, ofDatabase, options);',
         'return { identity, log };',
       ),

@@ -5,57 +5,65 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('runtime');
 
 export const SUPERVISION: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/host/supervisor.test.ts': [
+  'test/runtime-node/adapter/host/supervisor.test.ts': [
     bug(
       'stopped-code-trusted',
       'code that was stopped halfway runs again',
-      edit('runtime-node/host/supervisor.ts', "if (trust.lost !== undefined) return 'untrusted';", ''),
+      edit(
+        'runtime-node/adapter/host/supervisor.ts',
+        "if (trust.lost !== undefined) return 'untrusted';",
+        '',
+      ),
     ),
     bug(
       'batch-never-ends',
       'a batch of quick calls takes any time',
-      edit('runtime-node/host/supervisor.ts', 'at - startedAt >= shareMs', 'false'),
+      edit('runtime-node/adapter/host/supervisor.ts', 'at - startedAt >= shareMs', 'false'),
     ),
     bug(
       'hung-call-not-shared',
       'a retry of an endless call stops the next leader',
-      edit('runtime-node/host/supervisor.ts', 'if (hung !== undefined) trust.hung.add(hung);', ''),
+      edit('runtime-node/adapter/host/supervisor.ts', 'if (hung !== undefined) trust.hung.add(hung);', ''),
     ),
     bug(
       'pause-makes-call-slow',
       'a pause counts as the time of a call',
-      edit('runtime-node/host/supervisor.ts', 'Math.min(tookMs, cpuMs() - cpuBefore)', 'tookMs'),
+      edit('runtime-node/adapter/host/supervisor.ts', 'Math.min(tookMs, cpuMs() - cpuBefore)', 'tookMs'),
     ),
     bug(
       'noted-calls-unbounded',
       'a node remembers any number of calls',
-      edit('runtime-node/host/noted-calls.ts', 'calls.size > MAX_NOTED_CALLS', 'false'),
+      edit('runtime-node/adapter/host/noted-calls.ts', 'calls.size > MAX_NOTED_CALLS', 'false'),
     ),
     bug(
       'restart-without-quorum',
       'a node restarts although the cluster needs it',
-      edit('runtime-node/host/retirement.ts', '|| node.mayStop()', '|| true'),
+      edit('runtime-node/adapter/host/retirement.ts', '|| node.mayStop()', '|| true'),
     ),
   ],
-  'test/runtime-node/host/watchdog.test.ts': [
+  'test/runtime-node/adapter/host/watchdog.test.ts': [
     bug(
       'watchdog-counts-pause',
       'a pause of the process stops a correct call',
       edit(
-        'runtime-node/host/watchdog-thread.ts',
+        'runtime-node/adapter/host/watchdog-thread.ts',
         'if (usedMs >= Atomics',
         'if (performance.now() >= Atomics',
       ),
     ),
   ],
-  'test/runtime-node/machines/replicated-supervision.test.ts': [
+  'test/runtime-node/service/machines/replicated-supervision.test.ts': [
     bug(
       'first-loop-unanswered',
       'a node whose first command loops stops before it has answered',
-      edit('runtime-node/machines/replicated-supervision.ts', '(state().lead?.newest ?? state())', 'state()'),
+      edit(
+        'runtime-node/service/machines/replicated-supervision.ts',
+        '(state().lead?.newest ?? state())',
+        'state()',
+      ),
     ),
   ],
-  'test/runtime-node/host/stopped-code.test.ts': [
+  'test/runtime-node/adapter/host/stopped-code.test.ts': [
     bug(
       'untrusted-schema-runs',
       'a schema runs after a stop',
@@ -64,7 +72,11 @@ export const SUPERVISION: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'untrusted-effect-counts',
       'the outcome of an effect is stored after a stop',
-      edit('runtime-node/host/effect-executor.ts', 'if (PROCESS_TRUST.lost === undefined) done', 'done'),
+      edit(
+        'runtime-node/adapter/host/effect-executor.ts',
+        'if (PROCESS_TRUST.lost === undefined) done',
+        'done',
+      ),
     ),
     bug(
       'recording-lacks-cause',

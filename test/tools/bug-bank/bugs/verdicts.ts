@@ -3,10 +3,10 @@
 import { bugsOf, edit, type Bug } from './bug.js';
 
 const bug = bugsOf('runtime');
-const SWEEP = 'runtime-node/simulator/sweep';
+const SWEEP = 'runtime-node/service/sweep';
 
 export const VERDICTS: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/simulator/check/check.test.ts': [
+  'test/runtime-node/service/check/check.test.ts': [
     bug(
       'untested-is-valid',
       'an untested finding changes no verdict',
@@ -28,7 +28,7 @@ export const VERDICTS: Readonly<Record<string, readonly Bug[]>> = {
       edit(`${SWEEP}/findings.ts`, '!isNamed &&', 'false &&'),
     ),
   ],
-  'test/runtime-node/simulator/sweep/reads.test.ts': [
+  'test/runtime-node/service/sweep/reads.test.ts': [
     bug(
       'stored-map-not-inspected',
       'a misspelt field in an entry of a replicated map is not found',
@@ -60,11 +60,11 @@ export const VERDICTS: Readonly<Record<string, readonly Bug[]>> = {
       edit(`${SWEEP}/reads/source-reads.ts`, " || method === 'fake'", ''),
     ),
   ],
-  'test/runtime-node/simulator/check/awaited.test.ts': [
+  'test/runtime-node/service/check/awaited.test.ts': [
     bug(
       'unawaited-check-passes',
       'a check that nothing awaits leaves the exit code 0',
-      edit('runtime-node/simulator/check/awaited.ts', 'real.exitCode ||= 1;', ''),
+      edit('runtime-node/service/check/awaited.ts', 'real.exitCode ||= 1;', ''),
     ),
   ],
   'test/runtime-node/cli/sim.test.ts': [

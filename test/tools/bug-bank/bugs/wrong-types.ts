@@ -5,16 +5,16 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('runtime');
 
 export const WRONG_TYPES: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/client/wrong-types.test.ts': [
+  'test/runtime-node/store/client/wrong-types.test.ts': [
     bug(
       'value-of-any-type',
       'a number as the value of a key reaches the core, and stops an embedded node',
-      edit('runtime-node/client/checked-calls.ts', 'set: [TEXT, VALUE, SET]', 'set: [TEXT, ANY, SET]'),
+      edit('runtime-node/store/client/checked-calls.ts', 'set: [TEXT, VALUE, SET]', 'set: [TEXT, ANY, SET]'),
     ),
     bug(
       'undefined-condition-dropped',
       'a write whose ifRevision is undefined has no condition',
-      edit('runtime-node/client/argument-checks.ts', '{ seesUndefined: true }', '{}'),
+      edit('runtime-node/store/client/argument-checks.ts', '{ seesUndefined: true }', '{}'),
     ),
   ],
 };

@@ -8,7 +8,7 @@ import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv } from 'ajv';
 import { afterAll, describe, expect, it } from 'vitest';
 
-import { startSecureNode, type Answer } from '../../../runtime-node/security/secure-node.js';
+import { startSecureNode, type Answer } from '../../../runtime-node/service/security/secure-node.js';
 import { REFERENCE_FOLDER } from '../pages.js';
 import { documentedRoutes, type DocumentedRoute } from './documented.js';
 import { describeRoutes, resolved, type Schema } from './schemas.js';

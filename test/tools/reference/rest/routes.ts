@@ -8,21 +8,21 @@
  * - `@media` is the type of an answer that is not JSON.
  */
 
-import type { UpgradeAnswer } from '../../../../runtime-node/client/upgrade-client.js';
+import type { UpgradeAnswer } from '../../../../runtime-node/store/client/upgrade-client.js';
 import type {
   ChangeAnswer,
   MayStopAnswer,
   MembersAnswer,
-} from '../../../../runtime-node/support/member-answers.js';
-import type { PlacementReport } from '../../../../runtime-node/protocol/placement-report.js';
+} from '../../../../runtime-node/adapter/support/member-answers.js';
+import type { PlacementReport } from '../../../../runtime-node/store/protocol/placement-report.js';
 import type {
   CompactAnswer,
   EraseAnswer,
   PoliciesAnswer,
-} from '../../../../runtime-node/protocol/retention-answers.js';
-import type { HealthStatus, ServerStatus } from '../../../../runtime-node/protocol/server-status.js';
-import type { StreamRequest } from '../../../../runtime-node/protocol/subscription-stream.js';
-import type { ReloadAnswer, SelfAnswer } from '../../../../runtime-node/security/access-routes.js';
+} from '../../../../runtime-node/store/protocol/retention-answers.js';
+import type { HealthStatus, ServerStatus } from '../../../../runtime-node/store/protocol/server-status.js';
+import type { StreamRequest } from '../../../../runtime-node/store/protocol/subscription-stream.js';
+import type { ReloadAnswer, SelfAnswer } from '../../../../runtime-node/service/security/access-routes.js';
 import type { GarbageReport } from '../../../../runtime-node/store/backups/garbage.js';
 import type { BackupInfo } from '../../../../runtime-node/store/backups/info.js';
 import type { RestoreAnswer } from '../../../../runtime-node/store/backups/service.js';
@@ -30,13 +30,13 @@ import type { MetricRow } from '../../../../runtime-node/store/rest/metric-rows.
 import type { Membership } from '../../../../runtime-node/store/service/cluster.js';
 import type { Left } from '../../../../runtime-node/store/service/leave.js';
 import type { RoutingMap } from '../../../../runtime-node/store/service/routing.js';
-import type * as ranges from '../../../../runtime-node/protocol/range-answers.js';
+import type * as ranges from '../../../../runtime-node/store/protocol/range-answers.js';
 import type * as admin from './admin-bodies.js';
 import type * as data from './data-bodies.js';
-import type { EventPage, IdPage } from '../../../../runtime-node/protocol/entity-pages.js';
-import type { RunAnswer } from '../../../../runtime-node/protocol/run-handle.js';
-import type { RunPage } from '../../../../runtime-node/protocol/run-views.js';
-import type { StuckAnswer } from '../../../../runtime-node/protocol/outbox-answers.js';
+import type { EventPage, IdPage } from '../../../../runtime-node/store/protocol/entity-pages.js';
+import type { RunAnswer } from '../../../../runtime-node/store/protocol/run-handle.js';
+import type { RunPage } from '../../../../runtime-node/store/protocol/run-views.js';
+import type { StuckAnswer } from '../../../../runtime-node/store/protocol/outbox-answers.js';
 
 export interface Routes {
   /** Write a key, optionally under a condition. @group Keys @example {"key":"users/17","value":"QWRh","expiresMs":600000} */

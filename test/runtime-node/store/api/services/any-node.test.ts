@@ -5,7 +5,7 @@ import { grpcDriver } from './grpc-driver.js';
 import { restDriver } from './rest-driver.js';
 import type { Driver, Fields, ServicePath } from './driver.js';
 import { freshName, startService, TRANSPORTS, until, type Service } from './start.js';
-import { UNHURRIED } from '../../../support/lone-server.js';
+import { UNHURRIED } from '../../../adapter/support/lone-server.js';
 
 const HOST = '127.0.0.1';
 

@@ -10,7 +10,7 @@ import { groupId, nodeId, TransactionCode, transactionIdOf, wallMs } from '../..
 import { commitAt, staged, timeIn } from '../../../../core/node/transacting.js';
 import type { Driver, Fields } from './driver.js';
 import { driverOf, PROTOCOLS, startService, until, type Service } from './start.js';
-import { UNHURRIED } from '../../../support/lone-server.js';
+import { UNHURRIED } from '../../../adapter/support/lone-server.js';
 
 const group = groupId(1);
 const TUNING = {

@@ -3,17 +3,17 @@
 import type { Revision } from '../../../../../core/index.js';
 import { COMMIT_REFUSALS } from '../../../../../core/machine/commit-refusal.js';
 import { TRANSACTION_PRIORITIES } from '../../../../../core/transactions/calls.js';
-import { createHttpPort } from '../../../../../runtime-node/client/http-port.js';
-import { persist } from '../../../../../runtime-node/client/retry-policy.js';
+import { createHttpPort } from '../../../../../runtime-node/store/client/http-port.js';
+import { persist } from '../../../../../runtime-node/store/client/retry-policy.js';
 import type {
   AnswerTo,
   ClientRequest,
   BatchRequest,
   ClientPort,
   Prepared,
-} from '../../../../../runtime-node/client/port.js';
+} from '../../../../../runtime-node/store/client/port.js';
 import { startNode, type EmbeddedOptions } from '../../../../../runtime-node/store/embedded/start-node.js';
-import { bytesOf, timestampOf } from '../../../../../runtime-node/client/values.js';
+import { bytesOf, timestampOf } from '../../../../../runtime-node/store/client/values.js';
 import { withUsual, type Driver, type Fields, type ServicePath } from './driver.js';
 
 /** The timeout is long, so that the test's own timeout ends a hopeless wait. */

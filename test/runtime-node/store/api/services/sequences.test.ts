@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Driver, Fields } from './driver.js';
 import { PROTOCOLS, freshName, sayable, startService, type Service } from './start.js';
 import { long } from '../../../../support/tiers.js';
-import { UNHURRIED } from '../../../support/lone-server.js';
+import { UNHURRIED } from '../../../adapter/support/lone-server.js';
 
 let service: Service;
 beforeAll(async () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { startServer, type Server, type ServerOptions } from '../../../../../runtime-node/index.js';
 import { counterOfFile } from '../../../../support/counter.js';
-import { loneOptions } from '../../../support/lone-server.js';
+import { loneOptions } from '../../../adapter/support/lone-server.js';
 import type { EmbeddedOptions } from '../../../../../runtime-node/store/embedded/start-node.js';
 import type { Driver, Fields, ServicePath } from './driver.js';
 import { grpcDriver } from './grpc-driver.js';

@@ -1,8 +1,8 @@
 /** A light client that holds three locks through the load, and notes at the end which of them it still has. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createClient } from '../../../../../runtime-node/client/client.js';
-import { note } from '../../../../../runtime-node/facts/facts.js';
+import { createClient } from '../../../../../runtime-node/store/client/client.js';
+import { note } from '../../../../../runtime-node/tester/facts.js';
 import type { Noted, Plan } from './spike.js';
 
 const { endpoints, beginMs, phases, timeoutMs, leaseMs }: Plan = JSON.parse(process.argv[2] ?? '');

@@ -4,7 +4,7 @@
  */
 
 import { Server } from 'node:http';
-import { SINK, type FactSink } from '../../../../../runtime-node/facts/facts.js';
+import { SINK, type FactSink } from '../../../../../runtime-node/tester/facts.js';
 import type { NodeProbe } from '../../../../../sim/store/processes/node-monitor.js';
 
 /** In milliseconds. They are far above those of a real node, so that a few hundred calls overload a cluster. */

@@ -1,9 +1,9 @@
 /** Begins puts at the rates of the phases, whatever has become of the earlier ones, and notes how each ends. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createClient } from '../../../../../runtime-node/client/client.js';
-import type { WavetankError } from '../../../../../runtime-node/client/common/error.js';
-import { note } from '../../../../../runtime-node/facts/facts.js';
+import { createClient } from '../../../../../runtime-node/store/client/client.js';
+import type { WavetankError } from '../../../../../runtime-node/service/client/error.js';
+import { note } from '../../../../../runtime-node/tester/facts.js';
 import type { Noted, Plan } from './spike.js';
 
 const { endpoints, beginMs, phases, timeoutMs, clients }: Plan = JSON.parse(process.argv[2] ?? '');

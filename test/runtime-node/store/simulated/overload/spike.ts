@@ -3,9 +3,9 @@
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineProcesses } from '../../../../../runtime-node/processes/index.js';
-import { programOf } from '../../../../../runtime-node/simulator/programs/program.js';
+import { programOf } from '../../../../../runtime-node/tester/programs/program.js';
 import { nodePrograms, ownCode } from '../../../../../runtime-node/store/simulated/cluster.js';
-import { inOwnTask } from '../../../../../runtime-node/support/own-task.js';
+import { inOwnTask } from '../../../../../runtime-node/adapter/support/own-task.js';
 import { chooseProfile } from '../../../../../sim/system/choose-profile.js';
 import { runSystem, type Report } from '../../../../../sim/system/run.js';
 

@@ -1,0 +1,235 @@
+/** The HTTP routes of a user's machine: requests, probes and metrics. */
+
+import { fastify } from 'fastify';
+import { writeValue } from '../../../core/data/tagged-json.js';
+import { RequestFailed } from '../../../core/machine/bad-requests.js';
+import type { Caller } from '../../../core/machine/caller.js';
+import { NOTHING } from '../../../core/machine/refusals.js';
+import { HostStopped, type Host } from '../../adapter/host/host.js';
+import { acceptJsonBodies, DATA_ROUTE } from '../http/body.js';
+import { openLimits } from '../http/client-port.js';
+import { dataIn } from '../http/data-body.js';
+import { answerError } from '../http/errors.js';
+import { refuseForeignPages } from '../http/foreign-pages.js';
+import { dropLeftCallers } from '../http/left-callers.js';
+import type { ClientLimits } from '../http/limits.js';
+import { listenForClients, type Api } from '../http/listening.js';
+import { NO_SCHEMAS } from '../http/no-schemas.js';
+import { createSend } from '../http/send.js';
+import { createSharedPort } from '../http/shared-port.js';
+import { ACCESS_ROUTES, type AccessContext } from '../security/access-routes.js';
+import { createAdminGuard } from '../security/admin-guard.js';
+import { guardRoutes } from '../security/http-guard.js';
+import { addRoutes, needs, type Route, type RouteTable } from '../security/routes.js';
+import type { Security } from '../security/security.js';
+import { gauge, METRICS_TYPE, renderMetrics, type MetricFamily } from '../../adapter/support/exposition.js';
+import { createHistogram } from '../../adapter/support/histogram.js';
+import { AVOID_HEADER } from '../../adapter/support/avoid-header.js';
+import type { Log } from '../../adapter/support/log.js';
+import { BadRequest, Overloaded } from '../../adapter/support/problem.js';
+import { processFamilies } from '../../adapter/support/process-metrics.js';
+import { withRefusal } from '../../adapter/transport/refusal.js';
+import type { Transport } from '../../adapter/transport/transport.js';
+import { readyFamily } from '../../adapter/host/common-metrics.js';
+
+export interface MachineContext extends AccessContext {
+  readonly ask: (request: unknown) => Promise<unknown>;
+  readonly state: () => unknown;
+  /** What `wavetank status` shows of the process. */
+  readonly about: () => object;
+}
+
+/** Backups are a part of the store, so `serve` brings them. */
+export interface MachineBackups {
+  readonly routes: RouteTable<Route<unknown>>;
+  metrics(): string;
+  readonly close: () => Promise<void>;
+}
+
+/** How one kind of machine appears over HTTP. */
+export interface MachineRoutes {
+  problemWith(request: unknown): string | undefined;
+  withCaller?(request: unknown, caller: Caller): unknown;
+  /** The commands in a request; 0 for one that mostly waits. Default: 1. */
+  workIn?(request: unknown): number;
+  /** Adds the header `Idempotency-Key`. */
+  withKey?(request: unknown, header: string): unknown;
+  /** How long the request may wait on purpose, beyond `requestTimeoutMs`. */
+  waitMsOf?(request: unknown): number;
+  statusOf?(answer: unknown): number;
+  whyNotReady?(state: unknown): string | undefined;
+  /** Whether clients should prefer another node. */
+  isAvoided?(state: unknown): boolean;
+  /** Whether another node has no idle time. */
+  isPeerBusy?(state: unknown): boolean;
+  /** Why the node takes no request now. */
+  whyBusy?(): string | undefined;
+  metrics?(state: unknown): readonly MetricFamily[];
+  readonly routes?: RouteTable<Route<MachineContext>>;
+}
+
+export interface MachineApiOptions {
+  readonly node: number;
+  readonly adminApiKeys?: readonly string[] | undefined;
+  readonly limits?: Partial<ClientLimits>;
+  readonly security: Security;
+  readonly host: Host<unknown, unknown, unknown>;
+  readonly own: MachineRoutes;
+  readonly about: MachineContext['about'];
+  readonly backups: MachineBackups | undefined;
+  readonly transport: Pick<Transport<unknown>, 'tried' | 'whyRefused'>;
+  /** The routes and metrics that every kind of machine has from its host. */
+  readonly common: { readonly routes: RouteTable<Route<MachineContext>>; metrics(): readonly MetricFamily[] };
+  readonly requestTimeoutMs: number;
+  readonly log: Log;
+}
+
+const NOT_THE_STORE =
+  'this node runs a replicated service or your own machine, and not the store. Send its requests to POST /v1/ask';
+
+export async function createMachineApi(options: MachineApiOptions): Promise<Api> {
+  const { host, log, requestTimeoutMs, security, own, common, transport, adminApiKeys, about, backups } =
+    options;
+  const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security.audit);
+  const limits = openLimits(options.limits ?? {}, log, undefined, undefined, {
+    isPeerBusy: () => own.isPeerBusy?.(host.state()) === true,
+  });
+  const { settings, gate } = limits;
+  const sharedPort = createSharedPort(security.tls, (connection) => connection.destroy(), limits);
+  const app = fastify({
+    logger: false,
+    forceCloseConnections: true,
+    schemaController: NO_SCHEMAS,
+    serverFactory: sharedPort.createServer,
+  });
+  refuseForeignPages(app, security.hostGate, security.gate !== undefined);
+  const callerOf = guardRoutes(app, security);
+  const bodies = acceptJsonBodies(app, limits);
+  const send = createSend(limits.sending, settings.maxSendingBytes);
+  const durations = createHistogram();
+  const statuses = new Map<number, number>();
+
+  dropLeftCallers(app, limits);
+
+  /** @param work that of a client's request. The operator's requests have none, and go first. */
+  async function ask(request: unknown, work?: number): Promise<unknown> {
+    const refused = gate.refusal(host.waiting(), work === undefined);
+    if (refused !== undefined) throw new Overloaded(refused, 429);
+    const timeout = new AbortController();
+    const timer = setTimeout(
+      () => {
+        timeout.abort(
+          new BadRequest(`the machine gave no answer within ${requestTimeoutMs} ms (requestTimeoutMs)`, 503),
+        );
+      },
+      requestTimeoutMs + (own.waitMsOf?.(request) ?? 0),
+    );
+    const startedAt = gate.begin(work ?? 0);
+    try {
+      const answer = await host.request(request, timeout.signal);
+      if (answer instanceof RequestFailed)
+        throw new BadRequest(`the machine threw ${answer.message}; nothing was done`, 422);
+      return answer;
+    } catch (error) {
+      throw error instanceof HostStopped ? new BadRequest(error.message, 503) : error;
+    } finally {
+      clearTimeout(timer);
+      gate.end(startedAt, work ?? 0);
+      durations.add(performance.now() - startedAt);
+    }
+  }
+
+  /** The transport counts all peers. So a machine that knows its voters decides by itself, and a refusal only explains. */
+  async function whyNotReady(): Promise<string | undefined> {
+    if (own.whyNotReady !== undefined)
+      return withRefusal(own.whyNotReady(host.state()), transport.whyRefused());
+    await transport.tried();
+    return transport.whyRefused();
+  }
+
+  const whyNoRequests = async (): Promise<string | undefined> => own.whyBusy?.() ?? (await whyNotReady());
+
+  async function metrics(): Promise<string> {
+    const samples = [...statuses].map(([code, value]) => ({ labels: { code }, value }));
+    return renderMetrics([
+      readyFamily((await whyNoRequests()) === undefined),
+      {
+        name: 'wavetank_requests_total',
+        help: 'Requests that this node has answered, by HTTP status.',
+        type: 'counter',
+        samples,
+      },
+      {
+        name: 'wavetank_request_duration_seconds',
+        help: 'How long the machine took.',
+        type: 'histogram',
+        samples: durations.samples({}),
+      },
+      gauge('wavetank_requests_under_way', 'Requests that the machine has not answered yet.', host.waiting()),
+      ...(own.metrics?.(host.state()) ?? []),
+      ...common.metrics(),
+      ...processFamilies(),
+    ]);
+  }
+
+  app.setErrorHandler((error, request, reply) => answerError(error, request, reply, log));
+  app.addHook('onSend', (request, reply, payload, done) => {
+    const { statusCode } = reply;
+    bodies.answered(request.raw);
+    if (own.isAvoided?.(host.state()) === true) reply.header(AVOID_HEADER, '1');
+    if (request.method === 'POST') statuses.set(statusCode, (statuses.get(statusCode) ?? 0) + 1);
+    done(null, payload);
+  });
+  const routes: RouteTable<Route<MachineContext>> = {
+    ...ACCESS_ROUTES,
+    ...common.routes,
+    ...own.routes,
+    ...backups?.routes,
+    'POST /v1/ask': {
+      ...needs('machine:ask'),
+      options: DATA_ROUTE,
+      rest: () => async (request, reply) => {
+        const data = dataIn(request);
+        const problem = own.problemWith(data);
+        if (problem !== undefined) throw new BadRequest(problem);
+        const busy = own.whyBusy?.();
+        if (busy !== undefined) throw new BadRequest(`${NOTHING.executed}: ${busy}`, 429);
+        const user = callerOf(request)?.user();
+        const caller = user && { user: user.name, ...(user.claims && { claims: user.claims }) };
+        const key = request.headers['idempotency-key'];
+        const keyed = key === undefined ? data : (own.withKey?.(data, String(key)) ?? data);
+        const answer = await ask(
+          (caller && own.withCaller?.(keyed, caller)) ?? keyed,
+          own.workIn?.(data) ?? 1,
+        );
+        return send(reply.code(own.statusOf?.(answer) ?? 200), writeValue(answer, 'answer'));
+      },
+    },
+    'GET /metrics': {
+      ...needs('monitoring:read'),
+      rest: () => async (_request, reply) =>
+        reply
+          .type(METRICS_TYPE)
+          .send((await metrics()) + limits.metrics() + security.metrics() + (backups?.metrics() ?? '')),
+    },
+    'GET /v1/node-id': { ...needs('open'), rest: () => () => `${options.node}\n` },
+    'GET /livez': { ...needs('open'), rest: () => () => 'ok\n' },
+    'GET /readyz': {
+      ...needs('open'),
+      rest: () => async (_request, reply) => {
+        const reason = await whyNoRequests();
+        return reply.code(reason === undefined ? 200 : 503).send(`${reason ?? 'ok'}\n`);
+      },
+    },
+  };
+  addRoutes(app, routes, { security, callerOf, ask, about, state: () => host.state() }, guard, NOT_THE_STORE);
+  await app.ready();
+  return {
+    listen: (address) => listenForClients(app, address),
+    async close() {
+      sharedPort.close();
+      await app.close();
+      limits.close();
+    },
+  };
+}

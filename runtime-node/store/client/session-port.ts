@@ -1,0 +1,137 @@
+/**
+ * The transport of a session. It sends each request through the client's transport as part of the transaction, first to the node
+ * that began the session.
+ *
+ * A request that meets another transaction's lock is retried for a while, under the same operation id, so that it keeps its place
+ * in the lock's queue. An answer that ends the transaction is thrown as an error.
+ */
+
+import { SessionCode, type TransactionHandle } from '../../../core/transactions/calls.js';
+import { changesSomething, describeAsk } from './request.js';
+import { WavetankError, type WavetankErrorCode } from '../../service/client/error.js';
+import { sleepUnlessAborted } from '../../service/client/sleep.js';
+import type {
+  AnswerTo,
+  ClientRequest,
+  AskInSession,
+  Attempt,
+  AttemptLimits,
+  ClientPort,
+  InSessionOutcome,
+  InSessionRequest,
+  Prepared,
+} from './port.js';
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+
+export interface SessionPortOptions {
+  readonly handle: TransactionHandle;
+  /** The endpoint that began the session. */
+  readonly near: string;
+  /** How long to wait for another transaction's lock. */
+  readonly lockWaitMs: number;
+  /** Takes the lock that the request needs first; returns undefined if it needs none. */
+  readonly lockFor: (ask: AskInSession, limits: AttemptLimits) => Promise<void> | undefined;
+  /** The reason why the session accepts no more operations; undefined while it is open. */
+  readonly over: () => string | undefined;
+  /** Called when a node reports that the session is aborted. */
+  readonly onAborted: () => void;
+}
+
+const FIRST_PAUSE_MS = 1;
+const LONGEST_PAUSE_MS = 50;
+
+const FAILURES: Readonly<Record<number, readonly [WavetankErrorCode, string]>> = {
+  [SessionCode.aborted]: ['aborted', 'the transaction was aborted'],
+  [SessionCode.alreadyLocked]: ['alreadyLocked', 'another transaction holds it'],
+  [SessionCode.mutationLimitReached]: [
+    'limitReached',
+    'the transaction has too many keys (maxTransactionMutations)',
+  ],
+  [SessionCode.errored]: ['errored', 'the node could not do it'],
+};
+
+/** The code of the outcome. For a batch, it is the most severe code of its rows. */
+function codeIn({ code, answer }: InSessionOutcome): number {
+  if (!('rows' in answer)) return code;
+  const codes = answer.rows.map((row): number => row.code);
+  return INFORMATIVE_CODES.find((candidate) => codes.includes(candidate)) ?? code;
+}
+
+const INFORMATIVE_CODES = [
+  SessionCode.aborted,
+  SessionCode.mutationLimitReached,
+  SessionCode.alreadyLocked,
+  SessionCode.mustRetry,
+];
+
+export interface SessionPort extends ClientPort {
+  /**
+   * Describes a write that has failed, but that the node may have added to the transaction, wholly or in part. Undefined if there
+   * is none.
+   */
+  writeInDoubt(): string | undefined;
+}
+
+/** Whether the node may have added all or part of a write to the transaction, although the attempt failed. */
+function leavesDoubt(got: Attempt<InSessionRequest>): boolean {
+  if (got.type !== 'Answered') return got.type === 'Failed' && got.sent;
+  const { answer } = got.answer;
+  if (got.answer.code === SessionCode.mustRetry) return got.retryAfterMs === undefined;
+  if (!('rows' in answer)) return false;
+  return answer.rows.some(({ code }) => code === KeyValueCode.deleted || code === KeyValueCode.mustRetry);
+}
+
+export function createSessionPort(port: ClientPort, options: SessionPortOptions): SessionPort {
+  const { handle, near, lockWaitMs, lockFor, over, onAborted } = options;
+  const inDoubt = new Set<ClientRequest>();
+
+  function prepare<A extends ClientRequest>(ask: A): Prepared<A> {
+    const inner = ask as AskInSession;
+    const prepared = port.prepare({ type: 'InSession', handle, ask: inner }, near);
+    let waitUntil: number | undefined;
+
+    function failure(code: WavetankErrorCode, reason: string, endpoint?: string): WavetankError {
+      const from = endpoint === undefined ? {} : { endpoint };
+      return new WavetankError({ operation: describeAsk(ask), code, reason, ...from });
+    }
+
+    async function attempt(limits: AttemptLimits): Promise<Attempt<A>> {
+      const reason = over();
+      if (reason !== undefined) throw failure('aborted', reason);
+      const deadline = performance.now() + limits.timeoutMs;
+      await lockFor(inner, limits);
+      waitUntil ??= performance.now() + lockWaitMs;
+      for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+        if (limits.signal?.aborted === true)
+          return { type: 'Failed', reason: 'cancelled by the caller', endpoint: near, sent: false };
+        const timeoutMs = Math.max(0, deadline - performance.now());
+        const got = await prepared.attempt({ ...limits, timeoutMs });
+        if (changesSomething(ask) && leavesDoubt(got)) inDoubt.add(ask);
+        if (got.type !== 'Answered') return got;
+        const { answer, reason: why } = got.answer;
+        const code = codeIn(got.answer);
+        if (code === SessionCode.alreadyLocked && performance.now() < Math.min(waitUntil, deadline)) {
+          await sleepUnlessAborted(pauseMs * (0.5 + Math.random()), limits.signal);
+          continue;
+        }
+        if (code === SessionCode.aborted) onAborted();
+        const failed = FAILURES[code];
+        if (failed !== undefined) throw failure(failed[0], why ?? failed[1], got.endpoint);
+        if (code !== SessionCode.mustRetry) inDoubt.delete(ask);
+        const told = { ...answer, code, ...(why === undefined ? {} : { reason: why }) };
+        // The cast is safe, because the inner answer has the type that belongs to the inner request.
+        return { ...got, answer: told as unknown as AnswerTo<A> };
+      }
+    }
+    return { attempt, hasAnswer: () => prepared.hasAnswer?.() === true };
+  }
+
+  return {
+    breadth: port.breadth,
+    isTentative: true,
+    prepare,
+    writeInDoubt: () => [...inDoubt].map(describeAsk)[0],
+    isClosed: () => port.isClosed(),
+    close: () => Promise.resolve(),
+  };
+}

@@ -1,0 +1,88 @@
+/** The viewer's access to the user's source. It says when a file is not the one that ran. */
+
+import { realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { SourceFile, SourceReader } from '../../../sim/page/source.js';
+import type { SystemSource } from '../../../sim/trace/record.js';
+import { localFilesOf } from '../../service/modules/local-imports.js';
+import { sourceFor } from '../../service/modules/trace-source.js';
+import { executedLines, lineOfFunction } from './executed-lines.js';
+import { isOwnSource, projectRootOf, readProjectFile, type ProjectFile } from './project-files.js';
+
+/** The text of a file is kept, so that it still fits the loaded code after an edit. Further files are read at each use. */
+export const MAX_KEPT_FILES = 64;
+
+export interface Viewed {
+  readonly systemFile: string;
+  /** False if only the trace names that file. A trace must not choose the project, so that of the working directory counts. */
+  readonly isNamedByUser: boolean;
+  readonly trace?: { readonly file: string; readonly source: SystemSource | undefined } | undefined;
+}
+
+/** Call it when the system has just been loaded. Undefined if the trace names a system outside the working directory's project. */
+export function createSourceReader({ systemFile, isNamedByUser, trace }: Viewed): SourceReader | undefined {
+  const loadedMs = Date.now();
+  const system = realpathSync.native(systemFile);
+  const here = projectRootOf('.');
+  const ofSystem = projectRootOf(dirname(system));
+  if (!isNamedByUser && !system.startsWith(join(here, sep))) return undefined;
+  // Take the narrower project: the working directory may be a home folder, with many projects below it.
+  const isNarrower = ofSystem.startsWith(join(here, sep)) && isOwnSource(here, system);
+  const root = isNamedByUser || isNarrower ? ofSystem : here;
+  const isOwn = (file: string): boolean => isOwnSource(root, file);
+  const imported = localFilesOf(system).map(({ path }) => realpathSync.native(path));
+  const sinceTrace = trace && changesSince(trace, imported);
+  const kept = new Map<string, ProjectFile>();
+
+  function read(given: string): SourceFile {
+    const file = pathOf(given);
+    const now = readProjectFile(root, file);
+    const first = kept.get(file) ?? now;
+    if (kept.size < MAX_KEPT_FILES && first.type === 'Read') kept.set(file, first);
+    const name = relative('.', file);
+    if (first.type === 'Refused') return { name, lines: [], note: `${name} ${first.reason}.` };
+    if (first.changedMs > loadedMs && first.changedMs <= Date.now())
+      return { name, lines: [], note: `${name} has changed since the viewer started. Start it again.` };
+    const isSame = now.type === 'Read' && now.changedMs === first.changedMs;
+    const change = isSame
+      ? sinceTrace?.(first.path, first.changedMs)
+      : `${now.type === 'Read' ? 'has changed' : now.reason}. This is its text from when the viewer started`;
+    return { name, lines: first.lines, ...(change !== undefined && { note: `${name} ${change}.` }) };
+  }
+
+  return {
+    systemFiles: imported.filter(isOwn),
+    read,
+    linesOf: (calls) => executedLines(calls, isOwn),
+    lineOf: (code) => lineOfFunction(code, isOwn),
+  };
+}
+
+/** A stack trace has URLs and paths. A damaged URL counts as a path, which names no file. */
+function pathOf(name: string): string {
+  try {
+    return name.startsWith('file:///') ? fileURLToPath(name) : name;
+  } catch {
+    return name;
+  }
+}
+
+/** A trace has hashes of the system's file and of its imports. For the file of a program, only the times can be compared. */
+function changesSince(
+  { file, source }: NonNullable<Viewed['trace']>,
+  [system, ...imports]: readonly string[],
+): (path: string, changedMs: number) => string | undefined {
+  const now = sourceFor(file, system).source;
+  const writtenMs = statSync(file).mtimeMs;
+  const since = `since ${basename(file)} was written`;
+  return (path, changedMs) => {
+    if (source !== undefined && path === system)
+      return source.sha256 === now?.sha256 ? undefined : `has changed ${since}`;
+    if (source?.importsSha256 !== undefined && imports.includes(path))
+      return source.importsSha256 === now?.importsSha256
+        ? undefined
+        : `${imports.length > 1 ? 'or another file that the system imports ' : ''}has changed ${since}`;
+    return changedMs > writtenMs ? `has been saved ${since}` : undefined;
+  };
+}
