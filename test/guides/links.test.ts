@@ -17,6 +17,9 @@ const FILES = [...PARTS, 'test', 'traces'].flatMap((part) =>
 /** The task of an exercise becomes the README of a student's project, and is no page of the manual. */
 const PAGES = FILES.filter((file) => file.endsWith('.md') && !file.endsWith('task.md'));
 
+/** The folders whose subfolders a README lists. */
+const GROUPS = /^\w[\w-]*\/(adapter|service|tester|tools)$/;
+
 describe('the manual', () => {
   it.each(['README.md', ...PAGES])('has no broken link in %s', (page) => {
     expect(brokenLinksOf(join(ROOT, page))).toEqual([]);
@@ -49,12 +52,10 @@ describe('the manual', () => {
       readdirSync(join(ROOT, parent), { withFileTypes: true })
         .filter((entry) => entry.isDirectory() && entry.name !== 'docs')
         .map(({ name }) => `${parent}/${name}`)
-        .flatMap((folder) => (folder === 'runtime-node/tester' ? foldersIn(folder) : folder));
-    const ofOtherProduct = (parent: string): readonly string[] =>
-      foldersIn(parent).filter(
-        (folder) => folderOf(folder) !== undefined && productOf(folder) !== productOf(parent),
-      );
-    const folders = foldersIn(part).flatMap((folder) => [folder, ...ofOtherProduct(folder)]);
+        .flatMap((folder) => (GROUPS.test(folder) ? foldersIn(folder) : folder));
+    const folders = foldersIn(part).filter(
+      (folder) => !existsSync(join(ROOT, folder, 'index.ts')) || folderOf(folder) !== undefined,
+    );
     const headings = {
       framework: 'The framework',
       tester: 'The tester of services',
