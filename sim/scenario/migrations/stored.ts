@@ -20,9 +20,7 @@ export function withConverted(record: Stored, field: string, convert: (inner: St
 /** Returns the same object if it has none of the fields. */
 export function withoutFields(record: Stored, fields: readonly string[]): Stored {
   if (!fields.some((field) => field in record)) return record;
-  const rest = { ...record };
-  for (const field of fields) delete rest[field];
-  return rest;
+  return Object.fromEntries(Object.entries(record).filter(([field]) => !fields.includes(field)));
 }
 
 /** Adds the values whose fields are absent. Returns the same object if it has them all. */
