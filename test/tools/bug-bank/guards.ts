@@ -194,4 +194,25 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-forgets-source-of-range'],
     breaks: 'a key has one owner',
   },
+  {
+    scenario: 'wait-beside-backlog',
+    mistakes: ['check-forbids-wait-beside-backlog'],
+    breaks: 'only idle events wait',
+  },
+  {
+    scenario: 'page-of-earlier-run',
+    mistakes: ['pages-of-earlier-run-kept'],
+    breaks: 'nothing is left of old values',
+  },
+  { scenario: 'silent-after-purge', mistakes: ['check-ignores-purged-log'], breaks: 'what is due is done' },
+  {
+    scenario: 'later-term-far-behind',
+    mistakes: ['far-behind-keeps-term'],
+    breaks: 'later terms are followed',
+  },
+  {
+    scenario: 'tick-at-pre-vote',
+    mistakes: ['check-forbids-tick-at-pre-vote'],
+    breaks: 'a pre-vote changes nothing',
+  },
 ];
