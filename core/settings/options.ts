@@ -2,7 +2,7 @@
 
 import { problemWithEntities, type HostedEntities } from '../machine/entity.js';
 import type { NodeId } from '../machine/units.js';
-import type { ClusterVersion } from '../versions/cluster-version.js';
+import { CLUSTER_VERSION, PREVIOUS_VERSION, type ClusterVersion } from '../versions/cluster-version.js';
 import { FIRST_REJOINED_ID } from '../placement/member-id.js';
 import type { InternalLimits } from './internal-limits.js';
 import { problemsWithRemoved } from './removed.js';
@@ -52,8 +52,8 @@ export interface NodeOptions extends NodeTuning {
   /** The user-defined entities that this node hosts; absent for none. */
   readonly entities?: HostedEntities;
   /**
-   * An earlier version, where an earlier release wrote the storage or created the cluster that this node joins. The node then keeps
-   * to those formats until the upgrade is finalized. The current version when absent.
+   * The previous version, if the storage or the cluster that this node joins has it. The node then keeps
+   * to its formats until the upgrade is finalized. The current version when absent.
    */
   readonly clusterVersion?: ClusterVersion;
   /** The internal limits that differ from their defaults. Simulations set them, and a server sets the shares of its memory. @internal */
@@ -146,7 +146,11 @@ function problemsWithCounts(options: FullNodeOptions): readonly string[] {
       problems.push(`${name} must be a whole number of 1 or more, but is ${value}`);
     }
   }
-  const { threads = 1 } = options;
+  const { threads = 1, clusterVersion = CLUSTER_VERSION } = options;
+  if (![PREVIOUS_VERSION, CLUSTER_VERSION].includes(clusterVersion))
+    problems.push(
+      `clusterVersion must be ${PREVIOUS_VERSION} or ${CLUSTER_VERSION}, but is ${clusterVersion}: take that of the opened storage`,
+    );
   if (!Number.isInteger(threads) || threads < 1 || threads > MAX_THREADS)
     problems.push(`threads must be a whole number from 1 to ${MAX_THREADS}, but is ${threads}`);
   if (threads > 1 && options.entities !== undefined)

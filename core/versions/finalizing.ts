@@ -9,6 +9,9 @@ export interface Programs {
   readonly canRemoveMembers: boolean;
 }
 
+/** How a cluster before `PREVIOUS_VERSION` is upgraded. */
+export const STOP_ALL: string = `take a backup, stop all nodes, and then start them with ${releaseOf(CLUSTER_VERSION)}`;
+
 export const CHANGE_UNDER_WAY =
   'a change of members is under way: finalize when `wavetank members` shows that it is done, or call it off by removing the new node';
 

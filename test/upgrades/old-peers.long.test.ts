@@ -102,6 +102,9 @@ long.it('the operator of a pending upgrade to the newest release is told both wa
   const cluster = await clusterOf(3, 6);
   await start(cluster, NODES, releaseProgram(NEWEST_RELEASE));
 
+  const status = await run(['upgrade', 'status', '--endpoints', cluster.endpoints.join()]);
+
+  expect(status.text).toContain('stop all nodes');
   expect(await refusalOf(cluster, 3)).toContain('Or first finalize the upgrade to release 0.7.0');
   rmSync(cluster.folderOf(1), { recursive: true });
   expect(await refusalOf(cluster, 3)).toContain('still runs release 0.7.0 at cluster version 6');

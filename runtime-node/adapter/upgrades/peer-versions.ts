@@ -6,6 +6,7 @@ import {
   releaseOf,
   type ClusterVersion,
 } from '../../../core/versions/cluster-version.js';
+import { STOP_ALL } from '../../../core/versions/finalizing.js';
 import { formatAddress, parseAddress, type Address } from '../support/address.js';
 import { StartRefused } from '../support/start-refused.js';
 import { askHello, type Asked } from '../transport/ask-hello.js';
@@ -29,8 +30,6 @@ export interface KnownMember {
 
 type Answer = Asked & { readonly address: Address };
 
-const STOP_ALL = `Take a backup, stop all nodes, and then start them with ${releaseOf(CLUSTER_VERSION)}`;
-
 /**
  * The earliest cluster version among the seeds and peers that answer; the current one when none does.
  *
@@ -53,7 +52,7 @@ export async function refuseOldPeers(asker: Asker, members: readonly KnownMember
   if (refusal === undefined) return;
   throw new StartRefused(
     `the data folder must be converted, but the node at ${formatAddress(refusal.address)} runs and does not say its release ` +
-      `(${refusal.why}). ${STOP_ALL} and the same secret or authority. Nothing was converted`,
+      `(${refusal.why}): ${STOP_ALL} and the same secret or authority. Nothing was converted`,
   );
 }
 
@@ -88,7 +87,7 @@ function versionsIn(answers: readonly Answer[], { cluster, node }: Asker): reado
         : '';
     throw new StartRefused(
       `node ${hello.node} at ${formatAddress(address)} still runs ${releaseOf(newest)} at cluster version ${clusterVersionIn(hello)}, ` +
-        `and only a cluster of version ${PREVIOUS_VERSION} is upgraded node by node. ${STOP_ALL}${instead}. Nothing was converted`,
+        `and only a cluster of version ${PREVIOUS_VERSION} is upgraded node by node: ${STOP_ALL}${instead}. Nothing was converted`,
     );
   });
 }

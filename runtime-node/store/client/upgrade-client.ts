@@ -3,7 +3,8 @@
  * is skipped.
  */
 
-import { CLUSTER_VERSION, releaseOf } from '../../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION, PREVIOUS_VERSION, releaseOf } from '../../../core/versions/cluster-version.js';
+import { STOP_ALL } from '../../../core/versions/finalizing.js';
 import type { ChangeAnswer, UpgradeReport } from '../../adapter/support/member-answers.js';
 import { type ClusterRequest, type ClusterResult, askCluster, judgeOutcome } from './cluster-client.js';
 import { refusedAnswer } from '../protocol/retention-answers.js';
@@ -39,7 +40,11 @@ function askCurrentNode<Answer extends ChangeAnswer>(
     if (newest >= CLUSTER_VERSION) return judgeOutcome(response);
     old.add(endpoint);
     if (!ask.endpoints.every((one) => old.has(one))) return { reason: `it runs ${releaseOf(newest)}` };
-    const reason = `an earlier release runs at ${ask.endpoints.join(', ')}: restart a node with ${releaseOf(CLUSTER_VERSION)}, and ask that one (--endpoints)`;
+    const remedy =
+      fields?.['clusterVersion'] === PREVIOUS_VERSION
+        ? `restart a node with ${releaseOf(CLUSTER_VERSION)}, and ask that one (--endpoints)`
+        : STOP_ALL;
+    const reason = `an earlier release runs at ${ask.endpoints.join(', ')}: ${remedy}`;
     return { answer: refusedAnswer('NotUpgraded', reason) as Answer };
   });
 }

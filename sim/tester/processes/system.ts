@@ -30,7 +30,7 @@ import type { ProcessChecks } from './run-state.js';
 import { SERVICE_SHRINKING } from './shrink.js';
 import { inSituation } from './situations.js';
 import { createStartTimes } from './start-time.js';
-import { readHostRequest } from './stored-requests.js';
+import { readHostRequest } from './migrations/stored-requests.js';
 import { calmStorm, processProfiles, processStorm, singleFaults, type ProcessStormPlan } from './storms.js';
 import {
   contentOf,

@@ -64,6 +64,12 @@ function beginToFinalize(cluster: TestCluster): void {
   expect(hasRecord(cluster, 1)).toBe(false);
 }
 
+it('a node does not run at a version before the previous one', () => {
+  expect(() => startCluster(1, { ...CURRENT, clusterVersion: 7 as never })).toThrow(
+    'must be 8 or 9, but is 7',
+  );
+});
+
 describe('while the upgrade is pending', () => {
   it('refuses the conditions of a deletion, which the previous release would drop', () => {
     const cluster = startCluster(3, PENDING);

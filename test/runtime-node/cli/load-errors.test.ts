@@ -21,7 +21,7 @@ it("an error of Wavetank in a system file has the user's frame, and none of ours
 it('a migration that fails in the first run is reported without a frame', async () => {
   const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
   const error = new Error('a migration fails', { cause: 'wrong syntax' });
-  error.stack = 'Error\n    at a (/w/dist/runtime-node/simulator/a.js:1:2)\n    at b (/w/dist/sim/b.js:1:2)';
+  error.stack = 'Error\n    at a (/w/dist/runtime-node/tester/a.js:1:2)\n    at b (/w/dist/sim/b.js:1:2)';
 
   await expect(trySystem('s.mjs', command, () => Promise.reject(error))).rejects.toThrow(/migration fails$/);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defineSystem } from '../../../../sim/index.js';
-import { readHostRequest } from '../../../../sim/tester/processes/stored-requests.js';
+import { readHostRequest } from '../../../../sim/tester/processes/migrations/stored-requests.js';
 import type { Fault } from '../../../../sim/scenario/fault.js';
 import { parseScenario } from '../../../../sim/scenario/schema.js';
 import { migrateScenario } from '../../../../sim/scenario/migrations/migrate.js';

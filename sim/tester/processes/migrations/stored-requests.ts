@@ -3,9 +3,9 @@
  * further field that tells the real request.
  */
 
-import { migrateFault } from '../../scenario/migrations/faults.js';
-import type { Stored } from '../../scenario/migrations/stored.js';
-import type { HostFault, HostRequest } from './protocol.js';
+import { migrateFault } from '../../../scenario/migrations/faults.js';
+import type { Stored } from '../../../scenario/migrations/stored.js';
+import type { HostFault, HostRequest } from '../protocol.js';
 
 interface Released {
   readonly fault: 'SIGKILL' | 'SIGTERM' | 'slow reader';
