@@ -74,7 +74,8 @@ function boundsOf(reports: readonly ClockReport[], node: NodeId, now: number, ru
 }
 
 /** The most that the reporting clock can show. A delayed message makes a clock look slow, and only a round trip bounds the delay. */
-export function latestOf({ offsetMs, at, ceiling }: ClockReport, now: number, rules: ClockRules): number {
+export function latestOf(report: ClockReport, now: number, rules: ClockRules): number {
+  const { offsetMs, at, ceiling } = report;
   if (ceiling !== undefined) return Math.max(offsetMs, ceiling.offsetMs + driftSince(ceiling.at, now, rules));
   return rules.hasRoundTrips === true ? Infinity : offsetMs + driftSince(at, now, rules);
 }

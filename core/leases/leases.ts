@@ -201,8 +201,8 @@ export function isAnyOver(leases: Leases, now: MonotonicMs): boolean {
   );
 }
 
-export function dueAt({ endsAt, date, retryAt }: ArmedLease): MonotonicMs {
-  return retryAt ?? date?.dueAt ?? endsAt;
+export function dueAt(lease: ArmedLease): MonotonicMs {
+  return lease.retryAt ?? lease.date?.dueAt ?? lease.endsAt;
 }
 
 function earliestIn(byEnd: OrderedMap<ArmedLease>): MonotonicMs | undefined {

@@ -50,7 +50,7 @@ export async function openServerData(
       database: options.platform?.database,
       keepsOldFormat: true,
       versionOfNewFolder: () => versionToJoin(asker),
-      beforeConversion: (records) => refuseOldPeers(asker, membersIn(records)),
+      beforeConversion: (records, { voters }) => refuseOldPeers(asker, membersIn(records, voters)),
       log,
     },
     parts,
@@ -67,8 +67,13 @@ export async function openServerData(
   return { storage, stored, upgrade, nodeOptions, machineOptions: capture?.options ?? nodeOptions, recorder };
 }
 
-function membersIn(stored: readonly StoredRecord<Stored>[]): readonly KnownMember[] {
-  const members = storedRoster(withDamagedChunks(stored))?.members ?? [];
+/** Until the members change, no roster is stored, and only `--peers` has the addresses. */
+function membersIn(
+  stored: readonly StoredRecord<Stored>[],
+  voters: readonly number[],
+): readonly KnownMember[] {
+  const members = storedRoster(withDamagedChunks(stored))?.members;
+  if (members === undefined) return voters.map((node) => ({ node, address: '' }));
   return members.map(({ node, address }) => ({ node: nodeOfMember(node), address }));
 }
 

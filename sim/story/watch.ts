@@ -47,8 +47,9 @@ type AnyWorld = Parameters<Hooks['startClients']>[0];
 export function watchRun<Settings, S, M, Q, A, D>(
   given: System<Settings, S, M, Q, A, D>,
   scenario: Scenario<Settings>,
-  { isRecorded = false, marksVariant = false, findsCheck = false }: WatchOptions = {},
+  options: WatchOptions = {},
 ): WatchedRun {
+  const { isRecorded = false, marksVariant = false, findsCheck = false } = options;
   const system = given as unknown as AnySystem;
   const subject = subjectOf(system, scenario);
   const form = formOfSubject(subject);

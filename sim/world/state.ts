@@ -313,10 +313,8 @@ export function nodesInUse<S, M, Q, A, D>(world: World<S, M, Q, A, D>): readonly
 }
 
 /** After the fault phase: the nodes that are healed, and that no lasting condition hits now. */
-export function healedNodes<S, M, Q, A, D>({
-  nodes,
-  lasting,
-}: World<S, M, Q, A, D>): readonly SimNode<S, M, Q, A, D>[] {
+export function healedNodes<S, M, Q, A, D>(world: World<S, M, Q, A, D>): readonly SimNode<S, M, Q, A, D>[] {
+  const { nodes, lasting } = world;
   const sick = lasting?.untilUs === undefined ? lasting?.nodes : undefined;
   return nodes.filter(({ id, calm }) => calm && sick?.includes(id) !== true);
 }

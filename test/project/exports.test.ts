@@ -1,9 +1,10 @@
 /** Imports the package as a user does: from the built files, through package.json. */
 
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { long } from '../support/tiers.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -20,8 +21,11 @@ test.each([
   expect(JSON.parse(printed.toString())).toEqual(expect.arrayContaining(expected));
 });
 
-long.it('every part comes with its types', () => {
+test('every part comes with types that compile without skipLibCheck', () => {
+  const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { exports: object };
+  const entries = Object.keys(exports).filter((path) => !path.endsWith('.json'));
   const source = [
+    ...entries.map((path, i) => `export type * as entry${i} from 'wavetank${path.slice(1)}';`),
     "import type { NodeOptions } from 'wavetank/core';",
     "import { run, stormScenario, type Report } from 'wavetank/sim';",
     "import type { ServerOptions } from 'wavetank/runtime-node';",
@@ -31,7 +35,7 @@ long.it('every part comes with its types', () => {
   const script = `
     import ts from 'typescript';
     const options = { module: ts.ModuleKind.NodeNext, moduleResolution: ts.ModuleResolutionKind.NodeNext,
-      target: ts.ScriptTarget.ES2023, strict: true, noEmit: true, skipLibCheck: true, types: ['node'] };
+      target: ts.ScriptTarget.ES2023, strict: true, noEmit: true, types: ['node'] };
     const host = ts.createCompilerHost(options);
     const file = process.cwd() + '/a-user.ts';
     const { fileExists, getSourceFile } = host;

@@ -89,14 +89,14 @@ test.each([
   },
 );
 
-test('a stall that release 0.6.0 saved is still `liveness`, and a new one has the name of its check', () => {
+test('a stall that release 0.6.0 saved has the name of its check when it runs again', () => {
   const node = projectOf('service');
   const sim = [WAVETANK, 'sim', '--system', 'stalling.mjs'];
 
   const again = node(1, ...sim, '--scenario', 'stalling-29f694c0.jsonl');
   const replayed = node([0, 1], WAVETANK, 'replay', 'stalling-29f694c0.jsonl');
 
-  expect(again).toContain('broken     liveness, at 16968 ms');
+  expect(again).toContain('broken     the mail is sent');
   expect(replayed).toContain('broken     liveness');
   expect(node(1, ...sim, '--seed', '1')).toContain('broken     the mail is sent');
 });

@@ -58,6 +58,7 @@ test.each([
     const release = releaseProgram(NEWEST_RELEASE);
     const formats = (): readonly number[] =>
       readdirSync(store)
+        .filter((name) => name !== 'restores.json')
         .map((id) => JSON.parse(readFileSync(join(store, id, 'manifest.json'), 'utf8')) as { format: number })
         .map(({ format }) => format)
         .sort((a, b) => a - b);
@@ -65,7 +66,7 @@ test.each([
     await restart(cluster, client, releaseProgram(version));
     await fill(client);
     await post(cluster, '/v1/backups/full');
-    await using first = await restore(store);
+    await using first = await restore(store, true);
     await expectAll(first);
 
     await restart(cluster, client, CURRENT);
@@ -80,16 +81,17 @@ test.each([
     expect(formats()).toEqual([format, 8, 9]);
     expect((await verify(release)).text).toContain('has format 9');
 
-    await using node = await restore(store);
+    await using node = await restore(store, false);
     await expectAll(node);
     expect(await node.keys.getText('pending', { revision: 0 })).toBe('yes');
     expect(await node.keys.getText('finalized')).toBe('yes');
   },
 );
 
-async function restore(store: string) {
+async function restore(store: string, lacksLeases: boolean) {
   const target = join(await temporaryFolder(), 'new');
   const flags = ['--backup-store', store, '--to', target, '--nodes', '1', '--cluster', 'wavetank-new'];
-  expect(await run(['restore', ...flags])).toMatchObject({ code: 0 });
+  const { code, text } = await run(['restore', ...flags]);
+  expect([code, text.includes('which locks were held')], text).toEqual([0, lacksLeases]);
   return startEmbedded({ folder: join(target, 'node-1'), partitions: 2, cluster: 'wavetank-new' });
 }

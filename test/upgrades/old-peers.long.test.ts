@@ -65,6 +65,7 @@ test.each(OLD)('a node keeps its folder of version %i while an old peer runs', a
 
   expect(refusal).toContain(`still runs ${releaseOf(release)} at cluster version ${release}`);
   expect(refusal).toContain('stop all nodes');
+  expect(await refusalOf(cluster, 1)).toContain('node 2 cannot be asked');
   await start(cluster, [1], releaseProgram(release));
   expect(await client.keys.getText('key', { read: 'follower' })).toBe('value');
   expect(cluster.logs()).not.toContain('empty its data folder');

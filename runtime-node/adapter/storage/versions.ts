@@ -14,7 +14,7 @@ import {
 } from '../../../core/versions/cluster-version.js';
 import type { Found } from './examine.js';
 import type { FormatFile } from './format-file.js';
-import { clusterVersionOfFolder } from './identity.js';
+import { clusterVersionOfFolder, type DataIdentity } from './identity.js';
 
 /** @opaque */
 export interface VersionOptions<Stored> {
@@ -25,7 +25,10 @@ export interface VersionOptions<Stored> {
   /** The machine keeps a `StoredClusterVersion` in the log, as the store does. */
   readonly storesVersion?: boolean;
   /** Gets the records of a folder that is about to be converted. If it throws, the folder's release can still open it. */
-  readonly beforeConversion?: (stored: readonly StoredRecord<Stored>[]) => Promise<void>;
+  readonly beforeConversion?: (
+    stored: readonly StoredRecord<Stored>[],
+    identity: DataIdentity,
+  ) => Promise<void>;
 }
 
 /** The cluster version in whose format the folder is opened. */

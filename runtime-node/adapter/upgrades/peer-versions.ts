@@ -25,6 +25,7 @@ export interface Asker {
 /** A member as the data folder knows it. */
 export interface KnownMember {
   readonly node: number;
+  /** Empty if the folder does not have it. */
   readonly address: string;
 }
 
@@ -46,6 +47,12 @@ export async function versionToJoin(asker: Asker): Promise<ClusterVersion> {
  * @throws StartRefused while another node runs that is not converted, or that cannot be asked.
  */
 export async function refuseOldPeers(asker: Asker, members: readonly KnownMember[]): Promise<void> {
+  const { node, peers, seeds = [] } = asker;
+  const unknown = members.find((each) => each.address === '' && each.node !== node && !peers.has(each.node));
+  if (unknown !== undefined && seeds.length === 0)
+    throw new StartRefused(
+      `the data folder must be converted, but node ${unknown.node} cannot be asked whether it still runs: add it to --peers. Nothing was converted`,
+    );
   const answers = await askAll(asker, members);
   versionsIn(answers, asker);
   const refusal = answers.find((answer) => answer.type === 'Refused');

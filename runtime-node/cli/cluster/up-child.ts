@@ -23,13 +23,13 @@ export interface ChildEnd {
 
 /**
  * @param main the program that the child runs, with the arguments of the plan.
- * @param show receives a readable line of the child's log, and whether it reports an error.
+ * @param show receives a readable line of the child's log, and whether it matters also while the nodes start or stop.
  */
 export function startChild(
   planned: PlannedNode,
   main: string,
   verbose: boolean,
-  show: (line: string, isError: boolean) => void,
+  show: (line: string, isLasting: boolean) => void,
 ): ChildNode {
   const child = fork(main, planned.args, {
     stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
@@ -44,8 +44,9 @@ export function startChild(
       const { level, message, event, ...fields } = parseLine(line);
       // Hide the advice on `--bootstrap-without`: `up` has started all nodes, and itself reports when one ends.
       const isNews = (level in COLOURS && !waitsForFounders(fields)) || QUIET_EVENTS.includes(event);
-      if (verbose || isNews)
-        show(renderLine(planned.id, level, message), level === 'error' || level === 'fatal');
+      const isOfUpgrade = UPGRADE_EVENTS.includes(event);
+      if (verbose || isNews || isOfUpgrade)
+        show(renderLine(planned.id, level, message), level === 'error' || level === 'fatal' || isOfUpgrade);
     });
   }
   const ended = new Promise<ChildEnd>((resolve) => {
@@ -62,6 +63,8 @@ export function startChild(
 function withoutServeSettings(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('WAVETANK_')));
 }
+
+const UPGRADE_EVENTS: readonly unknown[] = ['data-upgraded', 'upgrade-pending'];
 
 const COLOURS: Readonly<Record<string, (text: string) => string>> = {
   warn: pc.yellow,

@@ -171,9 +171,9 @@ function startCluster(plan: readonly PlannedNode[], service: Service | undefined
   let children = plan.map(start);
 
   function start(planned: PlannedNode): ChildNode {
-    const child = startChild(planned, main, verbose, (line, isTrouble) => {
+    const child = startChild(planned, main, verbose, (line, isLasting) => {
       // Nodes that start or stop together cannot always reach each other, so those warnings are hidden.
-      if ((!ready || stopping) && !isTrouble && !verbose) return;
+      if ((!ready || stopping) && !isLasting && !verbose) return;
       progress.clear();
       say(line);
     });

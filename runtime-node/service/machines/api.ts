@@ -29,7 +29,6 @@ import type { Log } from '../../adapter/support/log.js';
 import { BadRequest, Overloaded } from '../../adapter/support/problem.js';
 import { processFamilies } from '../../adapter/support/process-metrics.js';
 import { withRefusal } from '../../adapter/transport/refusal.js';
-import type { Transport } from '../../adapter/transport/transport.js';
 import { readyFamily } from '../../adapter/host/common-metrics.js';
 
 export interface MachineContext extends AccessContext {
@@ -77,7 +76,7 @@ export interface MachineApiOptions {
   readonly own: MachineRoutes;
   readonly about: MachineContext['about'];
   readonly backups: MachineBackups | undefined;
-  readonly transport: Pick<Transport<unknown>, 'tried' | 'whyRefused'>;
+  readonly transport: { tried(): Promise<void>; whyRefused(): string | undefined };
   /** The routes and metrics that every kind of machine has from its host. */
   readonly common: { readonly routes: RouteTable<Route<MachineContext>>; metrics(): readonly MetricFamily[] };
   readonly requestTimeoutMs: number;

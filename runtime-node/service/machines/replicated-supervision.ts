@@ -5,9 +5,8 @@ import type { ReplicatedState } from '../../../core/replicated/state.js';
 import type { BatchTimes } from '../../../core/replicated/time-limits.js';
 import type { Host } from '../../adapter/host/host.js';
 import { retireWhenUntrusted } from '../../adapter/host/retirement.js';
-import { createSupervisor } from '../../adapter/host/supervisor.js';
+import { createSupervisor, type Peers, type Supervisor } from '../../adapter/host/supervisor.js';
 import type { Log } from '../../adapter/support/log.js';
-import type { Transport } from '../../adapter/transport/transport.js';
 import { mayStop } from './operator-routes.js';
 
 /** A stop costs a restart, so the limit is far above what correct code takes, whatever the election timeout is. */
@@ -15,7 +14,7 @@ export const LEAST_LIMIT_MS = 10_000;
 
 export interface SupervisedNode {
   readonly host: Host<unknown, unknown, unknown>;
-  readonly transport: Pick<Transport<unknown>, 'connectSupervisor'>;
+  readonly transport: { connectSupervisor(supervisor: Supervisor, report: Peers['report']): void };
   readonly handOver: () => Promise<void>;
   readonly stopFor: (reason: string) => void;
 }

@@ -128,7 +128,13 @@ export async function restore(
     });
   });
   const found = counts as RestoreCounts & RestoredPolicies;
-  const all = [...ofKeys, ...warnings, ...noted.warnings, ...policyWarnings(chain, timeMs, found)];
+  const all = [
+    ...ofKeys,
+    ...warnings,
+    ...noted.warnings,
+    ...policyWarnings(chain, timeMs, found),
+    ...(lockWaitMs === undefined ? leaseWarnings(chain, found) : []),
+  ];
   return { ...written, ...found, cluster, partitions, timeMs, skipped, warnings: all };
 }
 
@@ -151,4 +157,15 @@ function policyWarnings(
   return mayLackPolicies
     ? [`the retention policies of that time are not known, so older ones were taken. ${remedy}`]
     : [];
+}
+
+const FIRST_FORMAT_WITH_LEASES = 9;
+
+function leaseWarnings(chain: Chain, { locks }: RestoreCounts): readonly string[] {
+  const format = formatOf(leafOf(chain));
+  if (locks === 0 || format >= FIRST_FORMAT_WITH_LEASES) return [];
+  return [
+    `a backup of format ${format} does not say which locks were held, so the new cluster grants them at once. ` +
+      'If a holder may still run, restore again with --lock-wait and the longest lease in ms',
+  ];
 }

@@ -15,6 +15,7 @@ import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import type { RaftMessage } from '../../../core/raft/messages.js';
 import type { RaftState } from '../../../core/raft/state.js';
+import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { PropertyBroken } from '../../world/state.js';
 import type { Served } from './answer-context.js';
 import { checkMessageBounds } from './limit-rules.js';
@@ -207,13 +208,15 @@ export function checkPreVoteChangesNothing(
   // Any turn of a group may give up a copy of the state that has stalled, and then drops its chunks.
   if (before.receiving.some((one) => one.term === COPY_TERM && !state.receiving.includes(one))) return;
   // Any turn may evict values and pages to the disk: a thread's memory budget can shrink, and a storm can force packing.
-  // And any message of a member may bring a new cluster version.
+  // Any message of a member may bring a new cluster version. And a leader notices an expiry in any turn of its group.
   const isUnrelated = ({ changes }: Persist<Stored>): boolean =>
     changes.length > 0 &&
     changes.every(
       (change) =>
         change.type === 'Put' &&
-        (change.key.startsWith(COLD_PREFIX) || change.value.type === 'ClusterVersion'),
+        (change.key.startsWith(COLD_PREFIX) ||
+          change.value.type === 'ClusterVersion' ||
+          hasOnlyExpiries(change.value)),
     );
   if (effects.some((effect) => effect.type === 'Persist' && !isUnrelated(effect))) {
     throw new PropertyBroken(
@@ -221,4 +224,12 @@ export function checkPreVoteChangesNothing(
       `node ${node} wrote to its disk when asked for one`,
     );
   }
+}
+
+function hasOnlyExpiries(stored: Stored): boolean {
+  if (stored.type !== 'Segment' || stored.entries.length === 0) return false;
+  return stored.entries.every(({ payload }) => {
+    const entry = decodeEntry(payload);
+    return entry.ok && entry.value.type === 'Sweep';
+  });
 }

@@ -7,8 +7,11 @@ import { changesMembers, type Fault } from '../../scenario/fault.js';
 import { destroys } from '../run-length.js';
 import type { KeyValueScenario } from '../settings.js';
 
-/** Three times, in election timeouts: a spare node joins, node 1 and the spare are cut off from the others, and the network heals. */
-const [JOIN, SPLIT, END] = [3, 8, 12];
+/**
+ * The times, in election timeouts. A spare node joins as a learner, and is promoted while it is isolated. Then node 1 and the spare
+ * are cut off from the others, and at last the network heals. The spare joins first, because its enrolment needs a majority.
+ */
+const AT = { join: 1, isolate: 4, transfer: 5, promote: 6, split: 8, end: 12 };
 /** Long logs, so that followers are repaired by entries and not by a snapshot. */
 const LONG_LOGS = {
   keepEntries: 1_000,
@@ -24,15 +27,17 @@ const LONG_LOGS = {
 export function withCutPromotion(scenario: KeyValueScenario): KeyValueScenario {
   const { nodes, spares = 0, settings, faults, calm } = scenario;
   const paceMs = settings.node.electionTimeoutMs;
-  const [joinMs, splitMs, endMs] = [JOIN * paceMs, SPLIT * paceMs, END * paceMs];
+  const msOf = (step: keyof typeof AT): number => AT[step] * paceMs;
+  const endMs = msOf('end');
   if (nodes < 3 || spares === 0 || calm.atMs < endMs || faults.some(destroys)) return scenario;
   const spare = nodes + 1;
   const planned: readonly Fault[] = [
-    { type: 'Join', atMs: joinMs, node: spare, role: 'voter' },
-    { type: 'Isolate', atMs: joinMs, untilMs: splitMs, target: { node: spare } },
+    { type: 'Join', atMs: msOf('join'), node: spare, role: 'learner' },
+    { type: 'Isolate', atMs: msOf('isolate'), untilMs: msOf('split'), target: { node: spare } },
     // Node 1 must lead when it is cut off.
-    ...[0, 1].map((group): Fault => ({ type: 'Transfer', atMs: splitMs - 2 * paceMs, group, node: 1 })),
-    { type: 'Split', atMs: splitMs, untilMs: endMs, side: [1, spare] },
+    ...[0, 1].map((group): Fault => ({ type: 'Transfer', atMs: msOf('transfer'), group, node: 1 })),
+    { type: 'Promote', atMs: msOf('promote'), node: spare },
+    { type: 'Split', atMs: msOf('split'), untilMs: endMs, side: [1, spare] },
   ];
   return {
     ...scenario,

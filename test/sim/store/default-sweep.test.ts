@@ -68,7 +68,7 @@ describe('the default sweep', () => {
   });
 
   it('overwrites a configuration within its first 150 seeds', () => {
-    const planned = FIRST.filter(({ faults }) => faults[0]?.type === 'Join' && faults[4]?.type === 'Split');
+    const planned = FIRST.filter(({ faults }) => faults[0]?.type === 'Join' && faults[5]?.type === 'Split');
 
     expect(planned.toReversed().some((each) => 'configuration truncated' in run(each).reached)).toBe(true);
   });

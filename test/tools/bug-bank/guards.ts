@@ -211,6 +211,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'later terms are followed',
   },
   {
+    scenario: 'expiry-at-pre-vote',
+    mistakes: ['check-forbids-expiry-at-pre-vote'],
+    breaks: 'a pre-vote changes nothing',
+  },
+  {
     scenario: 'tick-at-pre-vote',
     mistakes: ['check-forbids-tick-at-pre-vote'],
     breaks: 'a pre-vote changes nothing',

@@ -29,7 +29,7 @@ export async function agreedVersion<Stored>(
     storesVersion === true ? stored.find(({ key }) => key === CLUSTER_VERSION_RECORD) : undefined;
   const earlier = record?.value as StoredClusterVersion | undefined;
   const version = convertedVersion(clusterVersionOfFolder(identity), earlier);
-  if (version !== undefined) await beforeConversion?.(stored);
+  if (version !== undefined) await beforeConversion?.(stored, identity);
   return version;
 }
 

@@ -97,6 +97,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/effect-rules.ts', ' || backgroundOf(state) > backgroundOf(before)', ''),
   ),
   falseAlarm(
+    'check-forbids-expiry-at-pre-vote',
+    'a leader may not write an expiry in the turn in which it receives a pre-vote request',
+    edit('sim/store/check/effect-rules.ts', 'hasOnlyExpiries(change.value)', 'false'),
+  ),
+  falseAlarm(
     'check-forbids-tick-at-pre-vote',
     'a leader may not write a due tick in the turn in which it receives a pre-vote request',
     edit(

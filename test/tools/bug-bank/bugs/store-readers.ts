@@ -69,7 +69,12 @@ export const STORE_READERS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'converts-beside-old-peer',
       'a node converts its folder while an old peer runs',
-      edit(OLDER, 'await beforeConversion?.(stored);', 'void beforeConversion;'),
+      edit(OLDER, 'await beforeConversion?.(stored, identity);', 'void beforeConversion;'),
+    ),
+    bug(
+      'member-without-address',
+      'a node converts its folder although it cannot ask a member',
+      edit(PEERS, 'unknown !== undefined &&', 'unknown === null &&'),
     ),
     bug(
       'later-member-not-asked',
