@@ -3,12 +3,15 @@
 import { cpSync, promises as fs } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import { Level } from 'level';
 import { expect, test, vi } from 'vitest';
 
+import { isStateKey } from '../../core/actors/background-writer/journal.js';
 import { CLUSTER_VERSION_RECORD } from '../../core/versions/cluster-version.js';
 import { startEmbedded } from '../../runtime-node/embedded/index.js';
 import type { DatabaseEngine } from '../../runtime-node/adapter/storage/database.js';
 import { LEVELDB } from '../../runtime-node/adapter/storage/leveldb.js';
+import { DATA_PREFIX, machineKey } from '../../runtime-node/adapter/storage/record.js';
 import { openNodeData } from '../../runtime-node/store/assembly.js';
 import { SILENT_LOG } from '../../runtime-node/adapter/support/log.js';
 import { startParts } from '../../runtime-node/adapter/support/open-parts.js';
@@ -28,6 +31,13 @@ function convert(folder: string, database?: DatabaseEngine): Promise<unknown> {
     await storage.close();
     return stored.find(({ key }) => key === CLUSTER_VERSION_RECORD)?.value;
   });
+}
+
+/** The log's files do not drop such records, so a later start would find them again. */
+async function logInDatabase(folder: string): Promise<readonly string[]> {
+  await using database = new Level(folder);
+  const keys = await database.keys({ gte: DATA_PREFIX }).all();
+  return keys.filter((key) => key.startsWith(DATA_PREFIX) && !isStateKey(machineKey(key)));
 }
 
 async function statesOfConversion(folder: string): Promise<readonly string[]> {
@@ -109,6 +119,7 @@ test.each([...IN_GATE, ...(IS_FULL ? FURTHER : [])])(
         version: 8,
         ...(beganAt > 1 && { beganLater: true }),
       });
+      expect(await logInDatabase(folder), folder).toEqual([]);
       await using ours = await startEmbedded({ ...NODE, folder });
       await expectAll(ours);
       await using theirs = await newest.startEmbedded({ ...NODE, folder: `${folder}-back` });

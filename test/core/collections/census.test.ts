@@ -2,7 +2,8 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { censusOf, forEachWantedLeaf, type Selection } from '../../../core/collections/census.js';
 import { emptyOrderedMap, mapAppend, mapDelete, mapSet } from '../../../core/collections/ordered-map.js';
-import { forEachInLeaf, loaded, type TreeNode } from '../../../core/collections/tree-node.js';
+import { forEachInLeaf, loaded, type Page, type TreeNode } from '../../../core/collections/tree-node.js';
+import { logIndex } from '../../../core/machine/units.js';
 
 /** A value is the time of its death; 0 while it lives. */
 const LIVE: Selection<number> = {
@@ -55,4 +56,14 @@ it('the head of a queue is found in two leaves at most, however many entries are
     const found = liveKeys(map.root, '', 1);
     expect([found.keys, found.leaves <= 2]).toEqual([[keyOf(head + 1)], true]);
   }
+});
+
+it('a walk enters a page that an earlier release wrote without a census', () => {
+  const record = { index: logIndex(1), bytes: 90, digest: '', map: 0, referredBytes: 0 };
+  const page: Page = { ...record, first: keyOf(0), count: 3, timed: false };
+  const visited: unknown[] = [];
+
+  forEachWantedLeaf(page, '', LIVE, (leaf) => visited.push(leaf) > 0);
+
+  expect(visited).toEqual([page]);
 });

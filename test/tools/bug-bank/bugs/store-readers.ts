@@ -33,7 +33,7 @@ export const STORE_READERS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/adapter/storage/open.ts', 'options.storesVersion === true &&', ''),
     ),
   ],
-  'test/runtime-node/store/storage/format-8.long.test.ts': [
+  'test/runtime-node/adapter/storage/filed-records.test.ts': [
     bug(
       'old-records-not-read',
       'the records that an earlier release has left in LevelDB are not found',
