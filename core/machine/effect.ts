@@ -9,6 +9,7 @@ import {
   withFields,
 } from './definition-fields.js';
 import { ANY, refuseUnknown, REQUIRED, type Known } from './known-options.js';
+import { OF_THIS_RELEASE } from './release.js';
 import type { Target } from './target.js';
 import { FLAG, FUNCTION, isRecord, mustBe, NUMBER, TEXT } from './value-checks.js';
 
@@ -135,6 +136,8 @@ export function defineEffect<In, Out, Fake>(
   if (problem !== undefined) throw new TypeError(`defineEffect ${JSON.stringify(given.name)}: ${problem}`);
   const effect: Effect<In, Out, Fake> = {
     ...given,
+    // A node of an earlier release would ignore the key. This mark makes it refuse the effect.
+    ...(namesItsKey(given) && OF_THIS_RELEASE),
     kind: 'effect',
     within(ms) {
       if (!(ms >= 1 && ms <= Number.MAX_SAFE_INTEGER / 2))

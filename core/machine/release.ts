@@ -5,7 +5,7 @@ export const RELEASE: string = '0.8.0';
 
 const DEFINED_BY = Symbol.for('wavetank.release');
 
-/** Marks a workflow with the release that defined it; spread it into that object. */
+/** Marks a workflow or an effect with the release that defined it; spread it into that object. */
 export const OF_THIS_RELEASE: object = { [DEFINED_BY]: RELEASE };
 
 export function problemWithRelease(part: {
