@@ -95,7 +95,7 @@ export function changeEphemeral(
   const plain: Command = { requestId, basis: state.applied, stampedAt: newTimestamp(turn), ...asked };
   const stampsExtension = mayExtend(asked.operation) && isEnabled(turn, 'validatedExpiry');
   const command: Command = stampsExtension ? { ...plain, stampsExtension } : plain;
-  const entry = entryOf(startsLeases(turn, asked.operation) ? { ...command, startsLeases: true } : command);
+  const entry = entryOf(startsLeases(asked.operation) ? { ...command, startsLeases: true } : command);
   const index = logIndex(state.applied + 1);
   const applied = applyEntry(state, index, entry, turn.options.retryWindow, WITH_PACKED_RETRIES);
   const next = afterTransactions(

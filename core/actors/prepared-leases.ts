@@ -38,9 +38,9 @@ interface Applied {
 }
 
 /** Whether the command of this work gets the field `startsLeases`. */
-export function startsLeases(turn: Turn, work: Work): boolean {
+export function startsLeases(work: Work): boolean {
   if (work.type === 'Batch')
-    return work.operations.some(({ operation }) => operation !== undefined && startsLeases(turn, operation));
+    return work.operations.some(({ operation }) => operation !== undefined && startsLeases(operation));
   return work.type === 'Prepare' && givesLeases(work.writes);
 }
 

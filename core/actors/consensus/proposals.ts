@@ -130,7 +130,7 @@ export function proposeOperation(
   const command: StoredCommand =
     (addition ?? rows) === undefined ? plain : { ...plain, ...addition, ...(rows && { rows }) };
   const ticked = tick === undefined ? command : { ...command, tick };
-  const timed: Command = startsLeases(turn, operation) ? { ...ticked, startsLeases: true } : ticked;
+  const timed: Command = startsLeases(operation) ? { ...ticked, startsLeases: true } : ticked;
   const dated: Command = isUndated(turn, operation, plain.stampedAt) ? { ...timed, isUndated: true } : timed;
   const proposal = propose(opened.raftTurn, payloadOf(turn, opened, dated, mayExtend(operation)));
   if (proposal.type === 'Refused') {

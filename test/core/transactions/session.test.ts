@@ -119,6 +119,13 @@ function put(key: string, text: string, flags = 1, compareRevision = 0): KeyValu
   };
 }
 
+/** Writes A and B. With a read of a further key, the commit cannot be short, and has the steps `Decide` and `Finish`. */
+function writeBoth(session: SessionState, form: 'short' | 'long'): void {
+  if (form === 'long') tell(session, { type: 'Get', key: `${A}-read` });
+  tell(session, put(A, 'a'));
+  tell(session, put(B, 'b'));
+}
+
 let plains = 0;
 function plain(operation: KeyValueOperation) {
   plains += 1;
@@ -479,11 +486,17 @@ describe('a commit whose answer is lost', () => {
     expect(valueOf(A)).toBeUndefined();
   });
 
-  it('of the decision: is asked for until it is known', () => {
+  const DECISIONS = [
+    ['long', 'Decide'],
+    ['short', 'CommitAtOnce'],
+  ] as const;
+
+  it.each(DECISIONS)('of a %s decision: is asked for until it is known', (form, decision) => {
     const session = start();
-    tell(session, put(A, 'a'));
-    tell(session, put(B, 'b'));
+    writeBoth(session, form);
     const committing = end(session, 'CommitTransaction');
+    const isDecided = ({ operation, outcome }: World['asked'][number]) =>
+      operation.type === decision && outcome !== undefined;
     for (let i = 0; i < 50 && !world.asked.some(isDecided); i += 1) goOn(world, 0, 'well');
     goOn(world, world.asked.findIndex(isDecided), 'lost');
     expect(world.replies.get(committing)).toBeUndefined();
@@ -493,30 +506,31 @@ describe('a commit whose answer is lost', () => {
     expect([valueOf(A), valueOf(B)]).toEqual(['a', 'b']);
   });
 
-  it('with its coordinator: is undone by others before the decision, and finished after it', () => {
-    const left = (until: (session: TransactionId) => boolean): readonly (string | undefined)[] => {
-      world = emptyWorld(PARTITIONS);
-      const session = start();
-      tell(session, put(A, 'a'));
-      tell(session, put(B, 'b'));
-      end(session, 'CommitTransaction');
-      for (let i = 0; i < 50 && !until(session.id); i += 1) goOn(world, 0, 'well');
-      crash(world);
-      world.asked = [];
-      recover(world);
-      return [valueOf(A), valueOf(B)];
-    };
-    expect(left(() => world.asked.some(({ operation }) => operation.type === 'Decide'))).toEqual([
-      undefined,
-      undefined,
-    ]);
-    expect(left(() => world.asked.some(({ operation }) => operation.type === 'Settle'))).toEqual(['a', 'b']);
-  });
+  it.each(DECISIONS)(
+    'with its coordinator: is undone by others before a %s decision, and finished after it',
+    (form, decision) => {
+      const left = (until: (session: TransactionId) => boolean): readonly (string | undefined)[] => {
+        world = emptyWorld(PARTITIONS);
+        const session = start();
+        writeBoth(session, form);
+        end(session, 'CommitTransaction');
+        for (let i = 0; i < 50 && !until(session.id); i += 1) goOn(world, 0, 'well');
+        crash(world);
+        world.asked = [];
+        recover(world);
+        return [valueOf(A), valueOf(B)];
+      };
+      expect(left(() => world.asked.some(({ operation }) => operation.type === decision))).toEqual([
+        undefined,
+        undefined,
+      ]);
+      expect(left(() => world.asked.some(({ operation }) => operation.type === 'Settle'))).toEqual([
+        'a',
+        'b',
+      ]);
+    },
+  );
 });
-
-function isDecided({ operation, outcome }: World['asked'][number]): boolean {
-  return operation.type === 'Decide' && outcome !== undefined;
-}
 
 describe('what is shown with a lock', () => {
   const lock = { type: 'LockInTransaction', need: { type: 'KeyLock', key: A }, leaseMs: 0 } as const;
@@ -616,8 +630,7 @@ describe('what is shown with a lock', () => {
 
   it('renews no lock that it has released, however long it needs to finish', () => {
     const session = start({ locking: 'pessimistic' });
-    tell(session, put(A, 'one'));
-    tell(session, put(B, 'one'));
+    writeBoth(session, 'long');
     end(session, 'CommitTransaction');
     const isFinishing = () => world.asked.some(({ operation }) => operation.type === 'Finish');
     for (let i = 0; i < 100 && !isFinishing(); i += 1) goOn(world, 0, 'well');
