@@ -148,12 +148,13 @@ it('a subscription that nobody reads leaves the stream', async () => {
 });
 
 it('the page of an allowed origin may open the stream', async () => {
-  const { follow, spy, streamed } = await start();
+  const { follow, spy, url } = await start();
   follow('a');
-  await until(() => streamed() === 'a');
-  const [stream = ''] = spy.mock.calls
-    .map(([to]) => to as string)
-    .filter((to) => to.includes('entity-events'));
+  // The client of an earlier test may still ask its stopped node.
+  const streams = () =>
+    spy.mock.calls.map(([to]) => to as string).filter((to) => to.startsWith(`${url}/v1/entity-events`));
+  await until(() => streams().length > 0);
+  const [stream = ''] = streams();
 
   const preflight = await fetch(stream, { method: 'OPTIONS', headers: { origin: ORIGIN } });
 
