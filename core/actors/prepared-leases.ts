@@ -14,7 +14,7 @@ import type { LogIndex, MonotonicMs } from '../machine/units.js';
 import type { Work } from '../operations/command.js';
 import { namedIn, type LogEntry } from '../operations/log-entry.js';
 import type { Contents } from '../partition/contents.js';
-import { givesLeases, preparedIn } from '../partition/transactions/write-intents.js';
+import { givesLeases, intentOn, preparedIn } from '../partition/transactions/write-intents.js';
 import { withKeptLease } from './lease-room.js';
 import type { GroupView, Turn } from './turn.js';
 
@@ -53,11 +53,18 @@ export function afterTransactions(turn: Turn, { leases, starts }: Known, applied
     const prepared = preparedIn(after, transaction);
     if (prepared?.leasesFrom !== undefined && prepared.index === index)
       starts = mapSet(starts ?? emptyOrderedMap(), transaction, turn.now.monotonic);
-    const settled = prepared === undefined ? preparedIn(before, transaction) : undefined;
-    if (settled === undefined || (settled.leasesFrom === undefined && leases.postponed === 0)) continue;
+    const settled = preparedIn(before, transaction);
+    if (
+      settled === undefined ||
+      settled === prepared ||
+      (settled.leasesFrom === undefined && leases.postponed === 0)
+    )
+      continue;
     const start = starts && mapGet(starts, transaction);
-    if (starts !== undefined) starts = mapDelete(starts, transaction);
+    if (starts !== undefined && prepared === undefined) starts = mapDelete(starts, transaction);
     for (const { key } of settled.writes) {
+      // Some members of a shared commit may still be prepared.
+      if (prepared !== undefined && intentOn(after, key) === transaction) continue;
       const isGiven = leaseIn(after, 'key', key)?.armedAt === settled.index;
       leases = isGiven ? withGivenLease(turn, leases, applied, key, start) : withoutDelay(leases, key);
     }

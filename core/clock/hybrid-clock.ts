@@ -57,3 +57,11 @@ export function nextTimestamp(last: Timestamp, node: NodeId, wall: WallMs): Time
   if (last.counter < MAX_COUNTER) return { node, wall: last.wall, counter: last.counter + 1 };
   return { node, wall: (last.wall + 1) as WallMs, counter: 0 };
 }
+
+/** The timestamp that a node gives `steps` times after `last`, while its wall clock stands still. */
+export function timestampAfter({ node, wall, counter }: Timestamp, steps: number): Timestamp {
+  const sum = counter + steps;
+  return sum <= MAX_COUNTER
+    ? { node, wall, counter: sum }
+    : { node, wall: (wall + 1) as WallMs, counter: sum - MAX_COUNTER - 1 };
+}

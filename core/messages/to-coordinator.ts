@@ -7,6 +7,8 @@ import type {
   TransactionHandle,
   TransactionPriority,
 } from '../transactions/calls.js';
+import type { Verdict } from '../transactions/commit-state.js';
+import type { Ready } from '../transactions/one-round/state.js';
 import type { SessionCall, SessionInput } from '../transactions/session-state.js';
 import type { AskerAnswer } from './asking.js';
 import type { CallSite } from './call-site.js';
@@ -58,6 +60,22 @@ export type ToCoordinator =
       readonly type: 'CallSession';
       readonly site: CallSite;
       readonly call: SessionCall;
+    }
+  /** Commit a script without a session in one round. The scripts actor gets `Voted`. */
+  | {
+      readonly to: 'coordinator';
+      readonly type: 'CommitScript';
+      readonly site: CallSite;
+      readonly ready: Ready;
+      /** False if it is to be the only member of its commit. */
+      readonly mayShare: boolean;
+    }
+  /** The result of a session's one-round commit. */
+  | {
+      readonly to: 'coordinator';
+      readonly type: 'Voted';
+      readonly session: number;
+      readonly verdict: Verdict;
     }
   /** A script is over: roll its session back, unless it is over or is being committed. */
   | {

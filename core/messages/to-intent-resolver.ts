@@ -33,5 +33,7 @@ export type ToIntentResolver =
       readonly space: IntentSpace;
       readonly transaction: TransactionId;
       readonly isAwaited: boolean;
+      /** The key that is needed. If it is known, the other members of a shared commit are left to their coordinator. */
+      readonly key?: string | undefined;
     }
   | ({ readonly to: 'intent-resolver'; readonly type: 'Answered' } & AskerAnswer);

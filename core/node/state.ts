@@ -18,13 +18,14 @@ import type { ValueStore } from '../actors/background-writer/values.js';
 import type { ConsensusGroup, PendingRead } from '../actors/consensus/state.js';
 import type { Coordination } from '../actors/coordinator/state.js';
 import type { Entities } from '../actors/entities/state.js';
-import type { ClientRequest, InternalRequests, Joining, Rider } from '../actors/gateway/state.js';
+import type { Joining } from '../actors/gathering.js';
+import type { ClientRequest, InternalRequests, Member, Rider } from '../actors/gateway/state.js';
 import type { Acquired, Floors } from '../actors/holds/holds.js';
 import type { Hosting } from '../actors/hosting/state.js';
 import type { Placement } from '../actors/placement/state.js';
 import type { Routing } from '../actors/routing/routing.js';
 import type { Identity } from '../actors/identity/state.js';
-import type { ResolverState } from '../actors/intent-resolver/resolver.js';
+import type { ResolverState } from '../actors/intent-resolver/state.js';
 import type { KeyValuesState } from '../actors/key-values/state.js';
 import type { LeaderState } from '../actors/leader-state.js';
 import type { Membership } from '../actors/membership/state.js';
@@ -77,7 +78,7 @@ export interface NodeState {
   readonly tokensOf: OrderedMap<readonly number[]>;
   readonly requestAlarms: DeadlineHeap | undefined;
   readonly internal?: InternalRequests | undefined;
-  readonly joining?: Joining | undefined;
+  readonly joining?: Joining<Member> | undefined;
   readonly riders?: readonly Rider[];
   readonly hasSpareCpu?: boolean | undefined;
 

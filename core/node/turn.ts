@@ -15,7 +15,7 @@ import { NO_ENTITIES, type Entities } from '../actors/entities/state.js';
 import type { Gateway } from '../actors/gateway/state.js';
 import type { Holds } from '../actors/holds/holds.js';
 import type { IdentityActor } from '../actors/identity/state.js';
-import type { IntentResolver } from '../actors/intent-resolver/resolver.js';
+import type { IntentResolver } from '../actors/intent-resolver/state.js';
 import type { KeyValues } from '../actors/key-values/state.js';
 import type { LeaderActor } from '../actors/leader-state.js';
 import type { MembershipActor } from '../actors/membership/state.js';

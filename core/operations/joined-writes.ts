@@ -45,11 +45,17 @@ export function operationsIn(named: readonly Named[]): readonly Operation[] {
   return named.flatMap(({ operation }) => operation ?? []);
 }
 
-/** Replaces the writes to postpone by empty placeholders, so that the other writes keep their positions in the batch. */
-export function withoutPutOff(batch: Batch, isPutOff: (operation: Operation) => boolean): Batch {
-  const operations = batch.operations.map((write) =>
-    write.operation !== undefined && isPutOff(write.operation) ? {} : write,
-  );
+/**
+ * The batch with each write as the leader proposes it.
+ *
+ * @param proposed returns undefined to postpone a write. An empty placeholder then keeps the positions of the others.
+ */
+export function asProposed(batch: Batch, proposed: (operation: Operation) => Operation | undefined): Batch {
+  const operations = batch.operations.map((write): Named => {
+    const operation = write.operation && proposed(write.operation);
+    if (operation === write.operation) return write;
+    return operation === undefined ? {} : { ...write, operation };
+  });
   return { type: 'Batch', group: batch.group, operations };
 }
 

@@ -2,10 +2,12 @@
 
 import type { KeyBound } from '../keys/key-span.js';
 import { MAX_EXPIRES_MS, MAX_VALUE_BYTES } from './key-value-command.js';
+import { MAX_MEMBERS } from './members.js';
 import type {
   LockNeed,
   Observation,
   Participant,
+  PrepareOperation,
   StagedWrite,
   TransactionOperation,
 } from './transaction-command.js';
@@ -35,6 +37,8 @@ export function problemWithTransaction(operation: TransactionOperation): string 
     case 'Prepare': {
       const { anchor, participants, ephemeral, writes, reads } = operation;
       const isOneRound = operation.oneRound === true;
+      if (operation.members !== undefined || operation.refused !== undefined)
+        return problemWithMembers(operation) ?? problemWithWrites(writes) ?? problemWithReads(reads);
       if (isOneRound && (writes.length === 0 || participants?.some((one) => one.group !== group) !== true))
         return 'each group of a one-round commit must write, and get the other participants';
       if (participants !== undefined && ((anchor !== group && !isOneRound) || ephemeral === true)) {
@@ -74,6 +78,25 @@ export function problemWithTransaction(operation: TransactionOperation): string 
       if (operation.needs?.length === 0) return 'no locks are named';
       return problemWithNeeds(operation.needs ?? []);
   }
+}
+
+/** Why a `Prepare` with members is invalid; undefined if it is valid. */
+export function problemWithMembers(operation: PrepareOperation): string | undefined {
+  const { group, members = [], writes, reads, participants, oneRound, ephemeral } = operation;
+  if (members.length === 0 || oneRound !== true || participants !== undefined || ephemeral === true)
+    return 'a shared commit takes one round, writes persistent keys, and has members in place of participants';
+  let [last, written, read] = [0, 0, 0];
+  for (const member of members) {
+    if (member.number <= last || member.number > MAX_MEMBERS)
+      return `the numbers of members must ascend from 1 to at most ${MAX_MEMBERS}`;
+    if (member.writes === 0 || member.groups.length < 2 || !member.groups.includes(group))
+      return `member ${member.number} must write in this partition and in another one`;
+    last = member.number;
+    written += member.writes;
+    read += member.reads;
+  }
+  const isComplete = written === writes.length && read === reads.length;
+  return isComplete ? undefined : 'the writes and reads of a shared commit must be those of its members';
 }
 
 function problemWithGroup(group: number): string | undefined {

@@ -14,7 +14,7 @@ import type { Change, Contents } from './contents.js';
 import { NEVER_WRITTEN } from './key-entry.js';
 import { writeKey } from './keys.js';
 import { isLive } from './mvcc/key-history.js';
-import type { Moment } from './transactions/two-phase-commit.js';
+import type { Moment } from './transactions/publish.js';
 
 /** A write that an entry has executed: one of its operations, or a row. */
 export interface ExecutedWrite extends Pick<Change, 'outcome'> {

@@ -23,7 +23,8 @@ import { writeMove } from './ranges/moving.js';
 import { sizeOfSpan } from './ranges/size.js';
 import { readSequence, writeSequence } from './sequences.js';
 import { comeTo, intentsIn } from './transactions/blocking.js';
-import { readTransaction, writeTransaction, type Moment } from './transactions/two-phase-commit.js';
+import type { Moment } from './transactions/publish.js';
+import { readTransaction, writeTransaction } from './transactions/two-phase-commit.js';
 
 /** The context of a log entry that is being applied. */
 export interface Applying {

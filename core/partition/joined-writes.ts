@@ -102,6 +102,9 @@ function claim(keys: Set<string>, contents: Contents, index: LogIndex, operation
   // A `Settle` cannot share an entry with its `Prepare`: the keys that it writes are looked up in the state before the entry.
   if (operation.type === 'Settle' && preparedIn(contents, operation.transaction)?.index === index)
     return false;
+  // For the same reason, two of one shared commit cannot share an entry.
+  const isByMember = operation.type === 'Settle' && operation.decision.type === 'ByMember';
+  if (isByMember && keys.size === keys.add(operation.transaction).size) return false;
   const writes = writtenBy(contents, operation);
   if (writes.some(({ key }) => keys.has(key))) return false;
   for (const { key } of writes) keys.add(key);

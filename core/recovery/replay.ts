@@ -250,7 +250,7 @@ function noteTransaction(partition: Replayed, before: PartitionState, operation:
     const wasSettledBefore = preparedIn(before, transaction) === undefined && sighting.keys === undefined;
     // A repeated `Settle` reveals the decision about writes that the snapshot already includes. Index 0 marks that shortening the
     // log cannot undo them.
-    if (preparedIn(state, transaction) === undefined)
+    if (preparedIn(state, transaction) === undefined && operation.decision.type !== 'ByMember')
       sighting.end = { index: wasSettledBefore ? logIndex(0) : index, decision: operation.decision };
   } else if (operation.type === 'CommitAtOnce' && recordOf(before, transaction) === undefined) {
     if (sighting.record?.state !== 'Committed') return;

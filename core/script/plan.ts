@@ -39,6 +39,8 @@ export interface PlannedKey {
   readonly key: Key;
   readonly ephemeral: boolean;
   readonly lock: 'key' | 'bucket' | 'none';
+  /** Whether any statement sets, deletes or extends it. */
+  readonly isWritten: boolean;
   readonly line: number;
 }
 

@@ -131,7 +131,9 @@ function noteKey(statement: StoreStatement, keys: Map<string, PlannedKey>): void
   const { key, ephemeral, line } = statement;
   const lock = lockOf(statement);
   const identity = `${lock} ${ephemeral ? 'ephemeral' : 'persistent'} ${key.type} ${key.name}`;
-  if (!keys.has(identity)) keys.set(identity, { key, ephemeral, lock, line });
+  const known = keys.get(identity) ?? { key, ephemeral, lock, line, isWritten: false };
+  const isWrite = statement.type === 'Set' || statement.type === 'Delete' || statement.type === 'Extend';
+  keys.set(identity, isWrite ? { ...known, isWritten: true } : known);
 }
 
 /** Historical reads, EXISTS and scans take no lock. */

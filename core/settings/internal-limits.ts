@@ -30,6 +30,8 @@ const LIMITS = {
   sessionBytes: 1 << 30,
   /** The variables and rows of large scripts, and likewise the pages of scans that are on their way to scripts. */
   scriptBytes: 1 << 30,
+  /** The newest writes of this node's scripts, on which later scripts run until the node's replicas have them. */
+  rememberedWriteBytes: 2 << 20,
   /** The plans of the long scripts that are running. The newest may exceed it. */
   planBytes: 1 << 30,
   /** The locks of transactions. One that is alone in a partition may exceed it. */

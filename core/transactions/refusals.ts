@@ -7,6 +7,30 @@ import {
   type TransactionOperation,
   type TransactionOutcome,
 } from '../operations/transaction-command.js';
+import { withoutOutcome } from '../operations/unknown-outcome.js';
+import type { Aborted, Verdict } from './commit-state.js';
+
+/** The verdict on a transaction whose request has failed. It is aborted, even if the outcome of that request is not known. */
+export function failureOf(
+  request: TransactionOperation,
+  outcome: TransactionOutcome | undefined,
+  reason: string,
+): Aborted {
+  return { type: 'Aborted', refusal: classOf(request, outcome), reason: withoutOutcome(reason) };
+}
+
+export const TOO_LATE: Aborted = {
+  type: 'Aborted',
+  refusal: 'decisionDeadline',
+  reason: 'it was aborted by another request while it was still undecided',
+};
+
+export function unknownVerdict(reason: string): Extract<Verdict, { readonly type: 'Unknown' }> {
+  return {
+    type: 'Unknown',
+    reason: `whether the transaction was committed could not be found out: ${reason}`,
+  };
+}
 
 /**
  * The reason to report for a failed request of a commit.

@@ -229,6 +229,8 @@ export type SessionInput =
       readonly until: MonotonicMs;
     }
   | { readonly type: 'Answered'; readonly ask: number; readonly told: Told }
+  /** The result of its one-round commit. */
+  | { readonly type: 'Voted'; readonly verdict: Verdict }
   | { readonly type: 'TimeCame' }
   /** Aborts the transaction: it is the victim of a deadlock, or its script has ended. */
   | { readonly type: 'Condemned'; readonly reason: string };
@@ -249,7 +251,7 @@ export type SessionEffect =
   | { readonly type: 'Waits'; readonly on: TransactionId }
   /** The result of the transaction, which the node keeps for repeated requests. */
   | { readonly type: 'Ended'; readonly verdict: Verdict; readonly anchorKey?: string }
-  | Extract<CommitEffect, { readonly type: 'Settled' | 'Gone' }>;
+  | Extract<CommitEffect, { readonly type: 'Ready' | 'Settled' | 'Gone' }>;
 
 export interface SessionContext {
   readonly now: Clocks;

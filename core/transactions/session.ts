@@ -12,7 +12,7 @@ import { monotonicMs, type MonotonicMs } from '../machine/units.js';
 import type { TransactionId } from '../operations/transaction-command.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { SessionOptions } from './calls.js';
-import { jobAnswered, nextRetryOf, retryJobs } from './commit.js';
+import { conclude, jobAnswered, nextRetryOf, retryJobs } from './commit.js';
 import { abandon, finalize, stepCommit } from './finalize.js';
 import { answerOf, answerLateCallers } from './verdict.js';
 import { renewLocks } from './locks.js';
@@ -82,6 +82,8 @@ function handle(turn: SessionTurn, input: SessionInput): void {
       const isByPartition = told.type === 'Told' && told.isByPartition;
       return stepCommit(turn, (commit) => jobAnswered(commit, asked, outcome, told.reason, isByPartition));
     }
+    case 'Voted':
+      return stepCommit(turn, (commit) => conclude(commit, input.verdict));
     case 'TimeCame':
       return timeCame(turn);
     case 'Condemned':

@@ -36,7 +36,7 @@ import { fenced } from '../../partition/ranges/fence.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
 import { isRead } from '../../operations/operation-table.js';
-import { withoutPutOff } from '../../operations/joined-writes.js';
+import { asProposed } from '../../operations/joined-writes.js';
 import { tooOld } from '../../partition/partition.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { entriesKept } from '../../partition/retry-table.js';
@@ -197,7 +197,9 @@ function writeBatch(turn: Turn, own: Consensus, opened: OpenGroup, given: Execut
     (isFull && addsData(one)) ||
     missingForOperation(opened.partition, one).some((page) => isDamaged(turn, group, page));
   const isSound = !isFull && damageOf(turn, group).length === 0;
-  const execution = isSound ? given : { ...given, operation: withoutPutOff(given.operation, fails) };
+  const execution = isSound
+    ? given
+    : { ...given, operation: asProposed(given.operation, (one) => (fails(one) ? undefined : one)) };
   if (waitsForPages(turn, own, execution, opened.partition)) return;
   send(turn, { to: actorForAll(execution.operation.operations), type: 'ExecuteBatch', execution });
 }

@@ -16,11 +16,13 @@ import { whyConditionsMustWait } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { isMemberHere, rosterOf } from '../views.js';
 import { refuse } from './answers.js';
+import { commitAnswered, commitDue } from './commits.js';
 import { probe, victimOf } from './deadlocks.js';
 import { forward, forwardAnswered, forwardDue } from './forwarding.js';
 import { lateAnswer } from './late-locks.js';
 import { callGone, LOOKUP, lookedUp } from './lookups.js';
 import { abort, answered, called, discard, step } from './sessions.js';
+import { commitReady } from './sharing.js';
 import { admissionDue, beginForScript, start } from './starting.js';
 import type { CallerPlace, Coordinator } from './state.js';
 
@@ -40,6 +42,10 @@ export function receive(turn: Turn, own: Coordinator, message: ToCoordinator): v
       return beginForScript(turn, own, message);
     case 'CallSession':
       return called(turn, own, { type: 'Script', site: message.site }, message.call);
+    case 'CommitScript':
+      return commitReady(turn, own, message.ready, message.site, message.mayShare);
+    case 'Voted':
+      return step(turn, own, message.session, { type: 'Voted', verdict: message.verdict });
     case 'DiscardSession':
       return discard(turn, own, message.handle);
     case 'TimerDue':
@@ -88,7 +94,7 @@ function messageReceived(turn: Turn, own: Coordinator, from: NodeId, message: Se
 
 function partitionAnswered(turn: Turn, own: Coordinator, answer: AskerAnswer): void {
   const { asker } = answer;
-  if (asker.type !== 'Session') return;
+  if (asker.type !== 'Session') return commitAnswered(turn, own, answer);
   if (asker.session === LOOKUP) return lookedUp(turn, own, asker.step, answer);
   answered(turn, own, asker.session, answer);
 }
@@ -98,6 +104,7 @@ function timerDue(turn: Turn, own: Coordinator): void {
     const session = radixGet(own.sessions, number);
     if (number === FINISHING_ALARM) finishAll(turn, own);
     else if (session?.wakeAt === at) step(turn, own, number, { type: 'TimeCame' });
-    else if (!admissionDue(turn, own, number)) forwardDue(turn, own, number, at);
+    else if (!commitDue(turn, own, number) && !admissionDue(turn, own, number))
+      forwardDue(turn, own, number, at);
   }
 }

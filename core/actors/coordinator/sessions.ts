@@ -25,6 +25,7 @@ import { isRefusedByPartition } from '../../transactions/refusals.js';
 import { stepSession } from '../../transactions/session.js';
 import type { Verdict } from '../../transactions/commit-state.js';
 import type {
+  Finalizing,
   SessionCall,
   SessionEffect,
   SessionInput,
@@ -45,7 +46,8 @@ import { hasReleasedLocks, lockedTooLate, RELEASE_TIMEOUT_MS } from './late-lock
 import { callGone } from './lookups.js';
 import { whyNoRoom } from './memory.js';
 import { freePlace } from './starting.js';
-import type { CallerPlace, Coordinator } from './state.js';
+import { commitReady } from './sharing.js';
+import { noteContention, type CallerPlace, type Coordinator } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
 
 /** Handles a call for a session that began on this node. The session may already have ended. */
@@ -74,8 +76,6 @@ export function called(turn: Turn, own: Coordinator, place: CallerPlace, call: S
   tell(turn, place, answerOf(verdict, wishOf(call), anchorKey));
 }
 
-const CONTENDED_MS = 1_000;
-
 /** Handles a partition's answer to a request of a session. */
 export function answered(turn: Turn, own: Coordinator, session: string, reply: AskerAnswer): void {
   const number = mapGet(own.numbers, session);
@@ -83,12 +83,8 @@ export function answered(turn: Turn, own: Coordinator, session: string, reply: A
   if (hasReleasedLocks(radixGet(own.sessions, number) as SessionState)) lockedTooLate(turn, reply);
   const { asker, answer } = reply;
   const { reason } = answer;
-  if (
-    answer.family === 'transaction' &&
-    answer.blockerAnchor !== undefined &&
-    turn.options.oneRoundCommits === 1
-  )
-    own.contendedUntil = monotonicMs(turn.now.monotonic + CONTENDED_MS);
+  if (answer.family === 'transaction' && answer.blockerAnchor !== undefined)
+    noteContention(turn.now.monotonic, own);
   const told: Told = {
     type: 'Told',
     outcome: outcomeIn(answer),
@@ -160,12 +156,16 @@ function carryOut(
   turn: Turn,
   own: Coordinator,
   number: number,
-  { id, owner }: SessionState,
+  { id, owner, phase }: SessionState,
   effect: SessionEffect,
 ): void {
   switch (effect.type) {
     case 'Ask':
       return ask(turn, own, id, effect);
+    case 'Ready': {
+      const { parts, waitsFor, shownKey, origin } = phase as Finalizing;
+      return commitReady(turn, own, { parts, waitsFor, shownKey, origin, session: id }, number, true);
+    }
     case 'Settled':
       return finishLater(turn, own, { type: 'Finish', group: effect.anchor, transaction: id });
     case 'Waits':
@@ -250,7 +250,7 @@ function remove(turn: Turn, own: Coordinator, number: number, id: TransactionId)
     own.alarms,
     (other) =>
       other === FINISHING_ALARM ||
-      [own.sessions, own.waiting, own.forwarded].some(
+      [own.sessions, own.waiting, own.forwarded, own.commits].some(
         (table) => radixGet<unknown>(table, other) !== undefined,
       ),
   );

@@ -1,7 +1,8 @@
-/** The state of the coordinator: the sessions of a node's clients. It is in memory only, and absent until the first session. */
+/** The state of the coordinator: the sessions of a node's clients, and its one-round commits. It is in memory only, and absent until the first of them. */
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import { emptyFifo, type Fifo } from '../../collections/fifo.js';
+import { EMPTY_LIST } from '../../collections/list.js';
 import { emptyOrderedMap, type OrderedMap } from '../../collections/ordered-map.js';
 import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
 import type { MonotonicMs, NodeId } from '../../machine/units.js';
@@ -9,12 +10,14 @@ import type { CallSite } from '../../messages/call-site.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import type { StartTransaction, TransactionPriority } from '../../transactions/calls.js';
 import type { Verdict } from '../../transactions/commit-state.js';
+import type { OneRoundCommit, Ready } from '../../transactions/one-round/state.js';
 import type { SessionCall, SessionState } from '../../transactions/session-state.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';
 import { NOTHING_TO_FINISH, type Finishing } from '../finishing.js';
+import type { Gathering } from '../gathering.js';
 import type { Holdings } from '../holdings.js';
 
-export interface Coordinator extends Admissions<WaitingStart>, Finishing {
+export interface Coordinator extends Admissions<WaitingStart>, Finishing, Gathering<Committer> {
   /** The sessions that this node started and that are not over, by number. */
   sessions: RadixArray<SessionState>;
   sessionCount: number;
@@ -34,12 +37,43 @@ export interface Coordinator extends Admissions<WaitingStart>, Finishing {
   forwarded: RadixArray<ForwardedCall>;
   /** Commits and rollbacks of sessions that are gone, while their records are looked up. */
   lookups: RadixArray<Lookup>;
+  /** The one-round commits, by number. A commit continues after its members have their results, until all partitions have applied it. */
+  commits: RadixArray<RunningCommit>;
+  /** For the metrics. */
+  commitCounts: CommitCounts;
   /** How many sessions of this node were the victims of deadlocks, since it was started. */
   deadlocks: number;
   /** The memory of large sessions (`memory.ts`). */
   holdings?: Holdings | undefined;
   /** A commit has met a write intent. Until this time sessions use short commits, which block each other less than one-round ones. */
-  contendedUntil?: MonotonicMs;
+  contendedUntil: MonotonicMs | undefined;
+}
+
+/** A transaction that waits for its one-round commit to begin, or for its result (`sharing.ts`). */
+export interface Committer {
+  readonly ready: Ready;
+  /** The number of its session, or where its script waits. */
+  readonly caller: number | CallSite;
+  readonly readyAt: MonotonicMs;
+}
+
+export interface RunningCommit {
+  readonly commit: OneRoundCommit;
+  /** For each member, its `Committer.caller`. */
+  readonly callers: readonly Committer['caller'][];
+  /** As in the gateway's requests. Undefined for a member that did not wait for others. */
+  readonly countedSince: MonotonicMs | undefined;
+  /** The time of its newest alarm. */
+  readonly wakeAt: number | undefined;
+}
+
+/** The one-round commits that this node has begun since it was started. */
+export interface CommitCounts {
+  /** By size: item `i` counts the commits that had at most 2^i members, and more than half as many. */
+  readonly bySize: readonly number[];
+  readonly members: number;
+  /** How long the members have waited for their commits to begin, in total. */
+  readonly waitedMs: number;
 }
 
 /** The state of the coordinator between turns. */
@@ -96,7 +130,18 @@ export const NO_COORDINATION: Coordination = {
   retainedOrder: emptyFifo(),
   forwarded: emptyRadixArray(),
   lookups: emptyRadixArray(),
+  commits: emptyRadixArray(),
+  commitCounts: { bySize: EMPTY_LIST, members: 0, waitedMs: 0 },
+  arrived: EMPTY_LIST,
+  joining: undefined,
+  contendedUntil: undefined,
   deadlocks: 0,
   holdings: undefined,
   ...NOTHING_TO_FINISH,
 };
+
+const CONTENDED_MS = 1_000;
+
+export function noteContention(now: MonotonicMs, own: Coordinator): void {
+  own.contendedUntil = (now + CONTENDED_MS) as MonotonicMs;
+}

@@ -9,8 +9,8 @@ import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { monotonicMs, type GroupId, type MonotonicMs } from '../../machine/units.js';
 import type { Operation } from '../../operations/command.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
+import { joiningAlarm } from '../gathering.js';
 import type { Turn } from '../turn.js';
-import { joiningAlarm } from './joining.js';
 import type { Gateway, Member, Rider } from './state.js';
 
 export function ride(

@@ -22,9 +22,10 @@ import type { RequestId, Work } from '../../operations/command.js';
 import type { JoinableOperation, StagedWrite, TransactionId } from '../../operations/transaction-command.js';
 import type { Mark } from '../../operations/mark.js';
 import { isRead } from '../../operations/operation-table.js';
+import type { Gathering } from '../gathering.js';
 
 /** The state of the gateway. */
-export interface Gateway {
+export interface Gateway extends Gathering<Member> {
   /** Requests of clients, by token. */
   requests: RadixArray<ClientRequest>;
   /**
@@ -37,30 +38,10 @@ export interface Gateway {
   /** When each request must be checked again. An alarm that was set for an earlier attempt has no effect. */
   requestAlarms: DeadlineHeap | undefined;
   internal: InternalRequests | undefined;
-  /** The batching of small writes. Undefined while no such write waits or is unanswered. */
-  joining: Joining | undefined;
   /** Whether the host last reported spare processor time. If so, no write waits for a batch. */
   hasSpareCpu: boolean | undefined;
-  /** The writes of this turn that are to be sent in batches. Empty between turns. */
-  arrived: readonly Member[];
   /** Oldest first. */
   riders: readonly Rider[];
-}
-
-/** The state of collecting small writes into batches (`joining.ts`). */
-export interface Joining {
-  /** The writes that wait to be sent, in the order of arrival. */
-  readonly waiting: readonly Member[];
-  /** `unanswered` counts the writes that were sent since this time and have no answer yet. */
-  readonly since: MonotonicMs;
-  readonly unanswered: number;
-  /** The latest time at which the waiting writes are sent. */
-  readonly until: MonotonicMs;
-  /** When writes were last sent, and the peak number of concurrent writes since then. */
-  readonly sentAt: MonotonicMs;
-  readonly peak: number;
-  /** After a round of answers, the waiting writes are held until this many have gathered; 0 if they are not held for that reason. */
-  readonly expected: number;
 }
 
 /** A write that waits for a batch, or is part of a batch. A client's write counts towards `maxRequests` like a request. */

@@ -12,9 +12,9 @@ import {
   mapSet,
   type OrderedMap,
 } from '../../collections/ordered-map.js';
-import type { MonotonicMs } from '../../machine/units.js';
+import type { GroupId, MonotonicMs } from '../../machine/units.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
-import type { Votes } from '../../transactions/votes.js';
+import type { Vote } from '../../transactions/votes.js';
 
 export interface Unresolved {
   readonly items: OrderedMap<UnresolvedItem>;
@@ -44,8 +44,17 @@ export interface UnresolvedItem {
   /** The number of answers that are still awaited, and whether any answer so far was a failure. */
   readonly awaited: number;
   readonly failed: boolean;
-  /** For a one-round commit: what the answers to the newest requests have said. */
-  readonly votes?: Votes;
+  /** For the write intents of a one-round commit, in place of `awaited`. */
+  readonly counting?: Counting;
+}
+
+/** What a leader has learnt about a one-round commit (`counting.ts`). */
+export interface Counting {
+  readonly votes: readonly { readonly group: GroupId; readonly vote: Vote }[];
+  /** The participants whose answers are awaited. */
+  readonly asked: readonly GroupId[];
+  /** The members for which other work waits, by number. */
+  readonly needed: readonly number[] | 'all';
 }
 
 export const NOTHING_UNRESOLVED: Unresolved = {

@@ -36,7 +36,9 @@ export function wait(turn: Turn, own: KeyValues, operation: WaitingOperation): v
     if (full !== undefined) return answer(turn, execution, overloaded(own.group, full));
     own.state = { ...state, waiting: withWaiting(queue, operation) };
   }
-  resolveNow(turn, own, isEphemeral(execution.operation) ? 'ephemeral' : 'persistent', on, true);
+  const { operation: blocked } = execution;
+  const key = 'key' in blocked ? blocked.key : undefined;
+  resolveNow(turn, own, isEphemeral(blocked) ? 'ephemeral' : 'persistent', on, true, key);
 }
 
 /** Takes the operations that wait for that transaction out of the queue, in their order. */
@@ -65,7 +67,8 @@ export function resolveNow(
   space: IntentSpace,
   transaction: TransactionId,
   isAwaited: boolean,
+  key?: string,
 ): void {
   const { group } = own.group.raft;
-  send(turn, { to: 'intent-resolver', type: 'ResolveNow', group, space, transaction, isAwaited });
+  send(turn, { to: 'intent-resolver', type: 'ResolveNow', group, space, transaction, isAwaited, key });
 }

@@ -50,6 +50,23 @@ export function withinShare(
   return step;
 }
 
+/** Counts the parameters of a script that waits for its keys. Returns the reason if there is no room for them. */
+export function whyNoRoomToWait(
+  turn: Turn,
+  own: Scripts,
+  number: number,
+  evaluation: Evaluation,
+): string | undefined {
+  return whyNotHeld(turn, own, number, bytesOf(evaluation));
+}
+
+function whyNotHeld({ limits }: Turn, own: Scripts, number: number, bytes: number): string | undefined {
+  const share = limits.scriptBytes;
+  if (!mayHold(own.holdings, number, bytes, share)) return noRoom(share);
+  own.holdings = withHolding(own.holdings, number, bytes, share);
+  return undefined;
+}
+
 /** Counts the rows that a scan has found so far. Returns the reason if there is no room for them. */
 export function whyRowsDoNotFit(
   turn: Turn,
@@ -58,7 +75,6 @@ export function whyRowsDoNotFit(
   { evaluation, waits }: ScriptRun,
   rows: readonly Entry[],
 ): string | undefined {
-  const share = turn.limits.scriptBytes;
   const all = waits.flatMap(({ call, answer }, i) => {
     if (i === place) return rows;
     return answer?.type === 'Answered' ? answer.entries : (call?.found ?? []);
@@ -67,9 +83,7 @@ export function whyRowsDoNotFit(
     (sum, { key = '', value }) => sum + ROW_BYTES + key.length + (value?.length ?? 0),
     bytesOf(evaluation),
   );
-  if (!mayHold(own.holdings, number, bytes, share)) return noRoom(share);
-  own.holdings = withHolding(own.holdings, number, bytes, share);
-  return undefined;
+  return whyNotHeld(turn, own, number, bytes);
 }
 
 export function noRoom(share: number): string {

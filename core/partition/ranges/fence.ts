@@ -8,6 +8,7 @@ import {
   TransactionCode,
   type LockNeed,
   type Observation,
+  type StagedWrite,
   type TransactionOutcome,
 } from '../../operations/transaction-command.js';
 import { keySpaceOf } from '../../keys/partition-of-key.js';
@@ -67,14 +68,26 @@ export function fenced(contents: Contents, operation: Operation, basis?: LogInde
       // A repeated request is not refused here: it must get the outcome of the first one.
       if ((preparedIn(contents, transaction) ?? recordOf(contents, transaction)) !== undefined)
         return undefined;
-      const isServed = writes.every(({ key }) => mayChange(contents, key)) && mayValidate(ownership, reads);
-      return isServed ? undefined : QUIESCED;
+      // The vote on a shared commit refuses only the members whose keys move.
+      const isShared = operation.type === 'Prepare' && operation.members !== undefined;
+      return isShared || servesCommit(contents, writes, reads) ? undefined : QUIESCED;
     }
     case 'Validate':
       return mayValidate(ownership, operation.reads) ? undefined : QUIESCED;
     default:
       return undefined;
   }
+}
+
+/** Whether the partition may accept these writes, and validate these reads. */
+export function servesCommit(
+  contents: Contents,
+  writes: readonly StagedWrite[],
+  reads: readonly Observation[],
+): boolean {
+  const { ownership } = contents;
+  if (ownership === undefined) return true;
+  return writes.every(({ key }) => mayChange(contents, key)) && mayValidate(ownership, reads);
 }
 
 function mayLock(ownership: Ownership, need: LockNeed): boolean {

@@ -8,7 +8,7 @@ import { RangeCode, type ImportRange } from '../../operations/range-command.js';
 import type { Change, Contents } from '../contents.js';
 import { NEVER_WRITTEN } from '../key-entry.js';
 import { newPage, pageName, withPage, type WrittenPage } from '../mvcc/archived-revisions.js';
-import type { Moment } from '../transactions/two-phase-commit.js';
+import type { Moment } from '../transactions/publish.js';
 import { progressOf } from './outcome.js';
 import type { Ownership } from './ownership.js';
 

@@ -16,7 +16,7 @@ import {
 import { describeSpan } from '../../keys/key-span.js';
 import { nextStamp, type Change, type Contents } from '../contents.js';
 import { knowsFloor } from '../mvcc/holds.js';
-import type { Moment } from '../transactions/two-phase-commit.js';
+import type { Moment } from '../transactions/publish.js';
 import { importBatch } from './import.js';
 import { phaseOf, progressOf } from './outcome.js';
 import { newOwnership, type OwnedRange, type Ownership } from './ownership.js';

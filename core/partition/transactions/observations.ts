@@ -57,8 +57,30 @@ export function checkObservations(
   return { holds: true, latest };
 }
 
+/**
+ * Why a transaction cannot write these keys after these reads: another transaction has a write intent, a key to extend does not
+ * exist, or a read is no longer valid. Undefined if it can.
+ */
+export function conflictOfCommit(
+  contents: Contents,
+  transaction: TransactionId,
+  writes: readonly StagedWrite[],
+  reads: readonly Observation[],
+): Conflict | undefined {
+  const foreign = foreignIntent(contents, transaction, writes);
+  if (foreign !== undefined) return foreign;
+  for (const { type, key } of writes) {
+    if (type !== 'Extend') continue;
+    const entry = mapGet(contents.keys, key);
+    if (entry === undefined || !isLive(entry)) return { reason: `the key "${key}" does not exist` };
+  }
+  if (reads.length === 0) return undefined;
+  const checked = checkObservations(contents, transaction, reads);
+  return checked.holds ? undefined : checked.conflict;
+}
+
 /** The first of these keys on which another transaction has a write intent. */
-export function foreignIntent(
+function foreignIntent(
   { transactions }: Contents,
   transaction: TransactionId,
   writes: readonly StagedWrite[],
