@@ -1,6 +1,6 @@
 /**
- * A model of two transactions over two partitions. It runs the core's session machine and the replicated state of partitions,
- * without Raft.
+ * A model of two transactions over two partitions. It runs the core's session machine, its coordinator of one-round commits and the
+ * replicated state of partitions, without Raft.
  *
  * A partition executes a session's request once, at any later time. The session may be told that the answer was lost, and then
  * the request may still be executed, or never. A coordinator may crash between any two steps, which ends its session and leaves
@@ -43,12 +43,20 @@ import {
   type SessionOperation,
   type SessionOptions,
 } from '../../../../core/transactions/calls.js';
-import type { SessionState } from '../../../../core/transactions/session-state.js';
+import {
+  oneRoundDue,
+  startOneRound,
+  voterAnswered,
+  wakeAtOf,
+} from '../../../../core/transactions/one-round/commit.js';
+import type { OneRoundCommit } from '../../../../core/transactions/one-round/state.js';
+import type { SessionState, Told } from '../../../../core/transactions/session-state.js';
 import { newSession, stepSession } from '../../../../core/transactions/session.js';
-import { ownVote, withVote } from '../../../../core/transactions/votes.js';
+import { decisionByVotes, voteIn } from '../../../../core/transactions/votes.js';
 import { putValue, type Fingerprint } from '../../../explore/fingerprint.js';
 import { sometimesHolds, type Breach, type Property, type StateModel } from '../../../explore/model.js';
 import { misunderstood, type Mistake } from './mistakes.js';
+import { commitOf, stepVoting, type VotingStep } from './voting.js';
 import { isRead } from '../../../../core/operations/operation-table.js';
 
 /** The maximum numbers of faults and retries on one path. */
@@ -61,9 +69,11 @@ export interface TransactionBound {
   readonly impatience: number;
   /** How often a session retries after a conflict. */
   readonly retries: number;
-  /** Whether the transactions commit in one round. */
-  readonly oneRound?: boolean;
+  /** How the transactions commit; `two-phase` if absent. */
+  readonly protocol?: Protocol;
 }
+
+type Protocol = 'two-phase' | 'short' | 'one-round';
 
 export const DEFAULT_TRANSACTION_BOUND: TransactionBound = {
   crashes: 1,
@@ -88,6 +98,8 @@ export interface TransactionWorld {
 interface Client {
   /** Undefined after a crash of its coordinator. */
   readonly session: SessionState | undefined;
+  /** Its one-round commit, while that is under way. It settles the writes after the session has ended. */
+  readonly voting: OneRoundCommit | undefined;
   /** The number of calls that the client has made. */
   readonly calls: number;
   /** Whether the client has an unanswered call. */
@@ -99,25 +111,27 @@ interface Client {
 
 interface Asked {
   readonly client: number;
-  readonly ask: number;
+  /** A session numbers its requests, and a one-round commit names them. */
+  readonly ask: number | string;
+  /** For a request of a one-round commit: the place of the participant. */
+  readonly voter?: number;
   readonly operation: Operation;
   /** Whether the sender will never get the answer. */
   readonly forsaken: boolean;
 }
 
 export type TransactionAction =
-  | { readonly type: 'Execute'; readonly client: number; readonly ask: number }
-  | { readonly type: 'Lose'; readonly client: number; readonly ask: number }
+  | { readonly type: 'Execute'; readonly client: number; readonly ask: Asked['ask'] }
+  | { readonly type: 'Lose'; readonly client: number; readonly ask: Asked['ask'] }
   | { readonly type: 'TryAgain'; readonly client: number }
   | { readonly type: 'Crash'; readonly client: number }
   | { readonly type: 'DecideAgainst'; readonly client: number; readonly anchor: number }
   | { readonly type: 'SettleFor'; readonly client: number; readonly group: number }
   | { readonly type: 'FinishFor'; readonly client: number; readonly anchor: number };
 
-/** Each transaction reads one of the keys and writes both, so the second to commit must have seen the first. */
+/** Each transaction first reads one of the keys and then writes both, so the second to commit must have seen the first. */
 const KEYS = ['x', 'y'] as const;
-/** The number of calls in each transaction: a read, two writes, and the commit. */
-const CALLS = 4;
+const UNWRITTEN_KEY = 'z';
 const WINDOW = 1_000;
 const OPTIONS: SessionOptions = {
   locking: 'optimistic',
@@ -143,6 +157,7 @@ export function transactionModel(
     partitions: [EMPTY_PARTITION, EMPTY_PARTITION],
     clients: [0, 1].map((client) => ({
       session: newSession({ id: idOf(client), stamp: stampOf(client), options: OPTIONS, now: NOW.monotonic }),
+      voting: undefined,
       calls: 0,
       waits: false,
       saw: undefined,
@@ -175,13 +190,16 @@ interface Setup {
   readonly idOf: (client: number) => TransactionId;
 }
 
-function callOf(setup: Setup, client: number, call: number): SessionOperation | undefined {
-  const { keys } = setup;
+/**
+ * The operations of a transaction before its commit. What it reads selects the protocol: a key that it does not write needs two
+ * phases, and a key that it writes without a read excludes one round.
+ */
+function operationsOf({ keys, bound }: Setup, client: number): readonly SessionOperation[] {
   const own = keys[client] as string;
   const other = keys[1 - client] as string;
-  if (call === 0) return { type: 'Get', key: own };
-  if (call === 1) return setOf(own, client);
-  return call === 2 ? setOf(other, client) : undefined;
+  const reads = { 'two-phase': [own, UNWRITTEN_KEY], short: [own], 'one-round': [own, other] };
+  const gets = reads[bound.protocol ?? 'two-phase'].map((key) => ({ type: 'Get', key }) as const);
+  return [...gets, setOf(own, client), setOf(other, client)];
 }
 
 /** Takes a step of a client's session machine, and puts its requests in flight. */
@@ -197,7 +215,7 @@ function step(
   const context = {
     now,
     partitions: 2,
-    oneRoundCommits: setup.bound.oneRound === true,
+    oneRoundCommits: true,
     appliedOf: (group: GroupId) => (world.partitions[group - 1] as PartitionState).applied,
   };
   const { state, effects } = stepSession(known.session, input, context);
@@ -215,6 +233,13 @@ function step(
     else if (effect.type === 'Gone') after = { ...after, session: undefined };
   }
   const stepped = { ...world, asks, clients: world.clients.map((one, i) => (i === client ? after : one)) };
+  if (effects.some(({ type }) => type === 'Ready'))
+    return voted(
+      setup,
+      stepped,
+      client,
+      stepVoting(commitOf(state, context.appliedOf), now.monotonic, startOneRound),
+    );
   return locking.reduce(
     (one, { ask, code }) => {
       const outcome = { family: 'transaction', code } as const;
@@ -224,12 +249,43 @@ function step(
   );
 }
 
+/** Puts the requests of a one-round commit in flight, and gives the session its result. */
+function voted(
+  setup: Setup,
+  world: TransactionWorld,
+  client: number,
+  { commit, asks, verdict }: VotingStep,
+): TransactionWorld {
+  const sent = asks.map((asked) => ({ client, ...asked, forsaken: false }));
+  const after = { ...change(world, client, { voting: commit }), asks: [...world.asks, ...sent] };
+  return verdict === undefined ? after : step(setup, after, client, { type: 'Voted', verdict });
+}
+
+/** Gives the sender of a request its answer. @param outcome undefined if the answer is lost. */
+function answer(
+  setup: Setup,
+  world: TransactionWorld,
+  { client, ask, voter }: Asked,
+  outcome: Outcome | undefined,
+): TransactionWorld {
+  if (voter === undefined) {
+    const told: Told = outcome === undefined ? { type: 'Lost', reason: 'lost' } : { type: 'Told', outcome };
+    return step(setup, world, client, { type: 'Answered', ask: ask as number, told });
+  }
+  const commit = world.clients[client]?.voting as OneRoundCommit;
+  const stepped = stepVoting(commit, NOW.monotonic, (turn) =>
+    voterAnswered(turn, voter, { outcome, reason: '', isByPartition: false }),
+  );
+  return voted(setup, world, client, stepped);
+}
+
 /** A client that was answered makes its next call at once. That step is local, so it needs no interleaving. */
 function callNext(setup: Setup, world: TransactionWorld, client: number): TransactionWorld {
-  const { session, calls, waits } = world.clients[client] as Client;
-  if (session === undefined || waits || calls >= CALLS) return world;
+  const { session, calls, waits, told } = world.clients[client] as Client;
+  const operations = operationsOf(setup, client);
+  if (session === undefined || waits || told !== undefined || calls > operations.length) return world;
   const handle = { id: stampOf(client), coordinatorKey: 'c' };
-  const operation = callOf(setup, client, calls);
+  const operation = operations[calls];
   const call =
     operation === undefined
       ? ({ type: 'CommitTransaction', handle } as const)
@@ -260,17 +316,17 @@ function execute(setup: Setup, world: TransactionWorld, asked: Asked): Transacti
   const { mistake } = setup;
   const { client, ask, operation, forsaken } = asked;
   const left = { ...world, asks: world.asks.filter((one) => one !== asked) };
-  const answer = (after: TransactionWorld, outcome: Outcome): TransactionWorld =>
-    forsaken ? after : step(setup, after, client, { type: 'Answered', ask, told: { type: 'Told', outcome } });
+  const reply = (after: TransactionWorld, outcome: Outcome): TransactionWorld =>
+    forsaken ? after : answer(setup, after, asked, outcome);
   const group = groupOfOperation(operation, 2);
   const state = world.partitions[group - 1] as PartitionState;
   // A request that meets a write intent waits until the intent is settled.
   if (intentsIn(state, operation).length > 0) return undefined;
   if (isRead(operation) && !isAhead(state, operation)) {
-    return answer(left, answerRead(state, misunderstood(mistake, operation) as ReadOperation).outcome);
+    return reply(left, answerRead(state, misunderstood(mistake, operation) as ReadOperation).outcome);
   }
   const applied = apply(setup, left, group, `${client}.${ask}`, operation);
-  return answer(applied.world, applied.outcome);
+  return reply(applied.world, applied.outcome);
 }
 
 function settleAll(
@@ -292,11 +348,9 @@ function settleAll(
 function actions(setup: Setup, world: TransactionWorld): readonly TransactionAction[] {
   const { bound, ids } = setup;
   const found: TransactionAction[] = [];
-  world.clients.forEach(({ session, retries }, client) => {
-    if (session === undefined) return;
-    const { phase } = session;
-    const isPaused = phase.type === 'Finalizing' && phase.jobs.some(({ state }) => state === 'paused');
-    if (isPaused && retries < bound.retries) found.push({ type: 'TryAgain', client });
+  world.clients.forEach((known, client) => {
+    if (!hasCoordinator(known)) return;
+    if (isPaused(known) && known.retries < bound.retries) found.push({ type: 'TryAgain', client });
     if (world.crashes < bound.crashes) found.push({ type: 'Crash', client });
   });
   for (const { client, ask, forsaken, operation } of world.asks) {
@@ -350,31 +404,33 @@ function nextOf(
       return asked && execute(setup, world, asked);
     }
     case 'Lose': {
-      const asks = world.asks.map((one) =>
-        one.client === client && one.ask === action.ask ? { ...one, forsaken: true } : one,
-      );
-      const losing = { ...world, asks, losses: world.losses + 1 };
-      return step(setup, losing, client, {
-        type: 'Answered',
-        ask: action.ask,
-        told: { type: 'Lost', reason: 'lost' },
-      });
+      const asked = world.asks.find((one) => one.client === client && one.ask === action.ask);
+      const asks = world.asks.map((one) => (one === asked ? { ...one, forsaken: true } : one));
+      return asked && answer(setup, { ...world, asks, losses: world.losses + 1 }, asked, undefined);
     }
     case 'TryAgain': {
-      const wakeAt = known.session?.wakeAt;
+      const { session, voting } = known;
+      const wakeAt = voting === undefined ? session?.wakeAt : wakeAtOf(voting, NOW.monotonic);
       if (wakeAt === undefined) return undefined;
       const trying = change(world, client, { retries: known.retries + 1 });
-      return step(setup, trying, client, { type: 'TimeCame' }, { wall: NOW.wall, monotonic: wakeAt });
+      const monotonic = monotonicMs(wakeAt);
+      if (voting !== undefined)
+        return voted(setup, trying, client, stepVoting(voting, monotonic, oneRoundDue));
+      return step(setup, trying, client, { type: 'TimeCame' }, { wall: NOW.wall, monotonic });
     }
     case 'Crash': {
       // The coordinator's requests stay in flight. Losing one is the same as never delivering it.
       const asks = world.asks.map((one) => (one.client === client ? { ...one, forsaken: true } : one));
-      return { ...change(world, client, { session: undefined }), asks, crashes: world.crashes + 1 };
+      return {
+        ...change(world, client, { session: undefined, voting: undefined }),
+        asks,
+        crashes: world.crashes + 1,
+      };
     }
     case 'DecideAgainst': {
       const transaction = idOf(client);
       const group = action.anchor as GroupId;
-      const isImpatient = known.session !== undefined;
+      const isImpatient = hasCoordinator(known);
       const decision = { type: 'Abort' } as const;
       const after =
         mistake === 'settled unasked'
@@ -417,7 +473,7 @@ function heard(client: Client, answer: SessionAnswer): Client {
   const { code, outcome } = answer;
   const answered = { ...client, waits: false };
   if (code === SessionCode.committed) return { ...answered, told: 'committed' };
-  if (code === SessionCode.aborted) return { ...answered, told: 'aborted', calls: CALLS };
+  if (code === SessionCode.aborted) return { ...answered, told: 'aborted' };
   if (outcome !== undefined && outcome.family === undefined && client.saw === undefined) {
     return { ...answered, saw: outcome.value === null ? null : String.fromCharCode(...outcome.value) };
   }
@@ -428,9 +484,26 @@ function change(world: TransactionWorld, client: number, changed: Partial<Client
   return { ...world, clients: world.clients.map((one, i) => (i === client ? { ...one, ...changed } : one)) };
 }
 
+function hasCoordinator({ session, voting }: Client): boolean {
+  return session !== undefined || voting !== undefined;
+}
+
+/** Undefined unless the client's commit is under way. */
+function protocolOf({ session, voting }: Client): Protocol | undefined {
+  if (voting !== undefined) return 'one-round';
+  if (session?.phase.type !== 'Finalizing') return undefined;
+  return session.phase.isShort ? 'short' : 'two-phase';
+}
+
+/** Whether a request of the client's commit waits to be repeated. */
+function isPaused({ session, voting }: Client): boolean {
+  if (voting !== undefined) return voting.voters.some(({ retryAt }) => retryAt !== undefined);
+  return session?.phase.type === 'Finalizing' && session.phase.jobs.some(({ state }) => state === 'paused');
+}
+
 /** Whether another node may abort the transaction: its coordinator has crashed, or the bound allows an early timeout. */
 function isLeft(world: TransactionWorld, client: number, bound: TransactionBound): boolean {
-  return world.clients[client]?.session === undefined || world.impatience < bound.impatience;
+  return !hasCoordinator(world.clients[client] as Client) || world.impatience < bound.impatience;
 }
 
 /** The partition that a prepared one asks for the decision: the anchor, or in a one-round commit the other one. */
@@ -443,8 +516,10 @@ function decisionIn(world: TransactionWorld, anchor: number, name: TransactionId
   const record = decisionOf(world.partitions[anchor - 1] as PartitionState, name);
   const other = (3 - anchor) as GroupId;
   const vote = voteOf(world.partitions[other - 1] as PartitionState, name);
-  if (vote !== undefined)
-    return withVote(ownVote(other, vote), anchor as GroupId, decisionOutcome(record)).decision;
+  if (vote !== undefined) {
+    const member = { number: 1, groups: vote.participants.map(({ group }) => group) };
+    return decisionByVotes(member, (group) => voteIn(decisionOutcome(group === other ? vote : record)));
+  }
   if (record?.state === 'Committed') return { type: 'Commit', at: record.at } as const;
   return record?.state === 'Aborted' ? ({ type: 'Abort' } as const) : undefined;
 }
@@ -455,7 +530,7 @@ function stampOf(client: number): Timestamp {
 
 function propertiesOf(
   keys: readonly string[],
-  { crashes }: TransactionBound,
+  { crashes, protocol = 'two-phase' }: TransactionBound,
   possible: (world: TransactionWorld) => readonly TransactionAction[],
 ): readonly Property<TransactionWorld>[] {
   const breach = (property: string, detail: string): Breach => ({ property, detail });
@@ -525,12 +600,15 @@ function propertiesOf(
         const isClean =
           !hasIntent(world) && world.partitions.every(({ transactions }) => transactions.open.size === 0);
         if (isClean || possible(world).length > 0) return undefined;
-        const isWaiting = world.clients.some(({ session }) => session !== undefined);
+        const isWaiting = world.clients.some(hasCoordinator);
         return isWaiting
           ? undefined
           : breach('nothing is left behind', 'nothing can happen, and an intent or a record is there');
       },
     },
+    sometimesHolds(`a commit is ${protocol}`, (world) =>
+      world.clients.some((one) => protocolOf(one) === protocol),
+    ),
     sometimesHolds('both commit', (world) => world.clients.every(({ told }) => told === 'committed')),
     sometimesHolds<TransactionWorld>('one is aborted', (world) =>
       world.clients.some(({ told }) => told === 'aborted'),
@@ -570,7 +648,7 @@ function fold(world: TransactionWorld, into: Fingerprint): void {
     ]);
   }
   for (const client of world.clients) putValue(into, client);
-  const asks = world.asks.toSorted((a, b) => a.client - b.client || a.ask - b.ask);
+  const asks = world.asks.toSorted((a, b) => a.client - b.client || (`${a.ask}` < `${b.ask}` ? -1 : 1));
   putValue(into, asks);
   putValue(into, [world.crashes, world.losses, world.impatience, world.broken]);
 }

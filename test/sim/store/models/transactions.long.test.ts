@@ -9,24 +9,31 @@ const look = (maxStates: number, mistake?: Mistake): ReturnType<typeof explore> 
   explore(transactionModel(BOUND, mistake), { order: 'breadth', maxStates });
 
 describe('two transactions on two partitions with a crash', () => {
-  // All 114,467 states take half a minute: `npx wavetank explore --model transactions`.
+  // `npx wavetank explore --model transactions` visits all states.
   it('keep every promise as far as this looks', () => {
     const { verdict, reached } = look(8_000);
 
     expect(verdict).toBe('unknown');
+    expect(reached).toContain('a commit is two-phase');
     expect(reached).toContain('one commits and its coordinator is gone');
+  });
+
+  it('keep every promise if their commits are short', () => {
+    const model = transactionModel({ ...BOUND, protocol: 'short' });
+
+    expect(explore(model, { order: 'breadth', maxStates: 30_000 }).verdict).toBe('holds');
   });
 
   it.each([
     [0, 'both commit'],
     [1, 'one commits and its coordinator is gone'],
   ])('keep every promise if they commit in one round (%i crashes)', (crashes, goal) => {
-    const model = transactionModel({ ...BOUND, crashes, oneRound: true });
+    const model = transactionModel({ ...BOUND, crashes, protocol: 'one-round' });
 
     const { breach, reached } = explore(model, { order: 'breadth', maxStates: 30_000 });
 
     expect(breach?.property).toBeUndefined();
-    expect(reached).toContain(goal);
+    expect(reached).toEqual(expect.arrayContaining([goal, 'a commit is one-round']));
   });
 
   it.each([
