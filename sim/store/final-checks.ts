@@ -21,6 +21,7 @@ import type { Reference } from './check/reference.js';
 import { checkStamps, type Stamps } from './check/stamps.js';
 import { checkNothingLeft } from './check/value-rules.js';
 import { checkWatches } from './check/watch-rules.js';
+import { checkWriters } from './check/writer-rules.js';
 import { checkClientHistory } from './client-history/check.js';
 import type { DateRules } from './check/date-rules.js';
 import type { ClientOperation } from './client-history/history.js';
@@ -75,6 +76,7 @@ export function judgeRun(
     ) ??
     failureBy(() => checkTransactions(attempts, final, context.nowUs(), context.listener), context.nowUs()) ??
     failureBy(() => checkObserved(scenario, observed, dates), context.nowUs()) ??
+    failureBy(() => checkWriters(observed, references), context.nowUs()) ??
     failureBy(() => backups?.check(), context.nowUs());
   if (failure !== undefined) return { verdict: 'invalid', failure };
   const complete = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));

@@ -23,7 +23,7 @@ import { isThere, type KeyFact } from './reference/keys.js';
 import { mostLeft, type Lease } from './reference/lease-clock.js';
 import { isFrozenAt } from './reference/ownership.js';
 import { stateAt } from './reference/timeline.js';
-import { intentOf } from './reference/transactions.js';
+import { intentOf } from './reference/transaction-facts.js';
 
 export interface EndRules {
   /**

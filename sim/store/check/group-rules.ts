@@ -261,7 +261,12 @@ function catchUp(
     if (history.committed[index]?.config !== undefined)
       transactions.met(reference.group, 'a change of replicas');
     if (command === undefined) continue;
-    transactions.executed(reference, index, soleOperationOf(command.value));
+    transactions.executed(
+      reference,
+      index,
+      history.committed[index]?.term ?? 0,
+      soleOperationOf(command.value),
+    );
     ranges.executed(reference, index, soleOperationOf(command.value));
   }
 }

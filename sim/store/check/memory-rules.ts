@@ -127,6 +127,8 @@ export function checkNodeMemory(
   if (scripts !== undefined && scripts !== before?.scripts) {
     checkHoldings(scripts.holdings, scripts.runs, shares.scriptBytes, `the scripts of node ${node}`);
     checkPlans(scripts, shares.planBytes, `the plans of node ${node}`);
+    if (scripts.written !== before?.scripts?.written)
+      checkRemembered(scripts, shares.rememberedWriteBytes, node);
     let scans = 0;
     radixForEach(
       scripts.runs,
@@ -138,6 +140,22 @@ export function checkNodeMemory(
         `${scans} scans of scripts are under way on node ${node}, but scriptBytes is ${shares.scriptBytes}`,
     );
   }
+}
+
+/** The least memory that a remembered write takes, besides its key and its value. */
+const REMEMBERED_WRITE_BYTES = 200;
+
+function checkRemembered({ written }: ScriptsState, share: number, node: number): void {
+  let all = 0;
+  for (const generation of written === undefined ? [] : [written.newer, written.older])
+    mapForEach(
+      generation,
+      (key, { value }) => void (all += REMEMBERED_WRITE_BYTES + key.length + (value?.length ?? 0)),
+    );
+  demand(
+    all <= share,
+    () => `the remembered writes of node ${node} take ${all} bytes, but their share is ${share}`,
+  );
 }
 
 function checkPlans({ runningPlans, runs }: ScriptsState, share: number, who: string): void {

@@ -41,6 +41,7 @@ import { checkLeadership, type GroupLimits } from './raft/state-rules.js';
 import { checkWritten } from './raft/written-view.js';
 import { createRangeRules, type RangeRules } from './range-rules.js';
 import { createCluster, type Reference } from './reference.js';
+import { checkScripts } from './script-rules.js';
 import { checkChunksTaken, checkPartsKept, checkSnapshotWork } from './snapshot-rules.js';
 import { checkTimers } from './timer-rules.js';
 import { storedOperation } from '../../../core/operations/stored-forms.js';
@@ -247,6 +248,7 @@ function checkStep(
   }
   if (isMain) clocks?.checkNode(node, step.state);
   checkNodeBounds(node, before, step.state, limits.get(node) as NodeLimits, turn.now.monotonic, thread);
+  checkScripts(node, before.scripts, step.state.scripts, reach);
   const ofNode = limits.get(node) as GroupLimits;
   const run = runs.get(node) as Run;
   for (const { id, known, group } of changed) {

@@ -39,9 +39,17 @@ function keptAwayBy(operation: Operation, told: Outcome): string | undefined {
   const { type } = operation;
   const isPrepared = type === 'Prepare' || (type === 'CommitAtOnce' && operation.participants !== undefined);
   if (told.blocker !== undefined) {
-    return isPrepared || type === 'CommitAtOnce' ? 'a lock kept a commit away' : undefined;
+    const isLone = (isPrepared || type === 'CommitAtOnce') && !isShared(operation);
+    return isLone ? 'a lock kept a commit away' : undefined;
   }
+  if (isShared(operation) && (told.refusal === 'rangeQuiesced' || told.refusal === 'lostLock'))
+    return undefined;
   return isPrepared ? 'a crowd kept a commit away' : undefined;
+}
+
+/** A lock or a moving range may refuse only the members that it concerns, and never their whole `Prepare`. */
+function isShared(operation: Operation): boolean {
+  return operation.type === 'Prepare' && operation.members !== undefined;
 }
 
 /** Whether an answer that is not in the log may come only from a confirmed leader. */
@@ -148,7 +156,8 @@ export function checkOutcome(
     if (!isSameLeader || hasCeded) return context.reach('a commit found its locks lost');
   }
   if (told.family === 'transaction' && told.refusal === 'rangeQuiesced' && !isLogged && !isRead(operation)) {
-    if (reference.stages.length > 0) return context.reach('a commit met a moving range');
+    if (reference.stages.length > 0 && !isShared(operation))
+      return context.reach('a commit met a moving range');
   }
   if (told.family === 'hold' && told.code === HoldCode.limitReached && !isLogged) {
     // The leader counts the holds in its log too.

@@ -4,15 +4,16 @@ import { namedIn } from '../../../core/operations/log-entry.js';
 import { TransactionCode, type ValidateOperation } from '../../../core/operations/transaction-command.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
 import type { Reference } from './reference.js';
+import { isWithin } from './reference/conflicts.js';
 import { isThere } from './reference/keys.js';
 import { ownsAt } from './reference/ownership.js';
 import type { Effect } from './reference/state.js';
 import { stateAt } from './reference/timeline.js';
-import { intentOf, isWithin } from './reference/transactions.js';
+import { intentOf } from './reference/transaction-facts.js';
 
 type Reading = Pick<ValidateOperation, 'transaction' | 'reads'>;
 
-/** The prepares and commits that have taken effect with the entry at `index`, and not before. */
+/** The prepares and commits that have taken effect with the entry at `index`, and not before. Refused members are left out. */
 export function acceptedAt(
   { effects, transactions }: Reference,
   index: number,
@@ -27,7 +28,9 @@ export function acceptedAt(
     const { prepared, records } = transactions;
     const { transaction } = operation;
     const before = stateAt(prepared, transaction, index - 1) ?? stateAt(records, transaction, index - 1);
-    return before === undefined && parts[place]?.first === index ? operation : [];
+    if (before !== undefined || parts[place]?.first !== index) return [];
+    const accepted = parts[place].members?.filter(({ refusal }) => refusal === undefined);
+    return accepted?.map(({ reads }) => ({ transaction, reads })) ?? operation;
   });
 }
 

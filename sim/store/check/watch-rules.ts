@@ -4,7 +4,7 @@
  * the watermark, the time up to which the watcher was told that it has all changes.
  */
 
-import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { RESERVED_KEY_PREFIX } from '../../../core/operations/key-value-command.js';
 import type { ChangeKind, KeyChange } from '../../../core/watches/change.js';
 import type { WatchCursor } from '../../../core/watches/cursor.js';
@@ -13,6 +13,8 @@ import { PropertyBroken } from '../../world/state.js';
 import type { Reference } from './reference.js';
 import { isArmedBy, type KeyFact } from './reference/keys.js';
 import { sameBytes } from './reference/timeline.js';
+import type { Writer } from './reference/transaction-facts.js';
+import { writerAt } from './reference/writers.js';
 
 /** Everything that one watcher received, over all its connections. */
 export interface WatchHistory {
@@ -54,6 +56,8 @@ interface Committed {
    */
   readonly wasExtended: boolean;
   readonly mayBeErased: boolean;
+  /** Undefined outside a transaction. */
+  readonly writer: Writer | undefined;
 }
 
 /**
@@ -236,7 +240,7 @@ function isBy({ at, wasExtended }: Committed, time: Timestamp): boolean {
 
 function isFaithful(
   change: KeyChange,
-  { kind, fact, at, wasExtended, mayBeErased }: Committed,
+  { kind, fact, at, wasExtended, mayBeErased, writer }: Committed,
   keysOnly: boolean,
 ): boolean {
   const order = compareTimestamps(change.commitTimestamp, at);
@@ -246,6 +250,8 @@ function isFaithful(
     (sameBytes(change.value, kind === 'set' && !keysOnly ? fact.value : null) ||
       (mayBeErased && change.value === null)) &&
     compareTimestamps(change.expires, fact.expires) === 0 &&
+    compareTimestamps(change.transactionId, writer?.id ?? ZERO_TIMESTAMP) === 0 &&
+    change.origin === (writer?.origin ?? null) &&
     (wasExtended ? order >= 0 : order === 0)
   );
 }
@@ -261,8 +267,10 @@ function committedIn(reference: Reference, wasPending: boolean): readonly Commit
     for (const { index, state: fact } of moments) {
       const arrival = moves.findLast((one) => one.type === 'arrived' && one.index <= index);
       const place = { partition, move: arrival?.move ?? 0, key, index, fact };
-      const add = (kind: ChangeKind, at: Timestamp): void =>
-        void committed.push({ ...place, kind, at, wasExtended, mayBeErased: cluster.erased.has(key) });
+      const add = (kind: ChangeKind, at: Timestamp): void => {
+        const writer = kind === 'expired' ? undefined : writerAt(reference, key, index);
+        committed.push({ ...place, kind, at, wasExtended, mayBeErased: cluster.erased.has(key), writer });
+      };
       // For a key that has just moved here, assume that its expiry may have been extended in its previous partition.
       if (arrival?.index === index) wasExtended ||= wasPending && fact.expiresMs > 0;
       else if (fact.revision !== before?.revision) add(fact.deleted ? 'deleted' : 'set', fact.lastModified);

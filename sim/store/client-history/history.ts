@@ -34,6 +34,8 @@ export interface ClientOperation {
   readonly writes: readonly KeyWrite[];
   /** The timestamp of its commit or of its snapshot, if the client knows it. */
   at?: Timestamp;
+  /** For a session that has begun: its id, and the label that it gave for watches. */
+  session?: { readonly id: Timestamp; readonly origin: string | undefined };
   /** A follower may have answered, which learns of an expiry later than the leader. */
   readonly isFromFollower?: true;
 }

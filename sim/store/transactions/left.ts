@@ -1,7 +1,7 @@
 /** Checks that transactions leave nothing behind at the end of a run. */
 
 import { mapForEach } from '../../../core/collections/ordered-map.js';
-import { radixForEach } from '../../../core/collections/radix-array.js';
+import { radixForEach, type RadixArray } from '../../../core/collections/radix-array.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
@@ -32,8 +32,16 @@ export function leftBehind(
     const count = (what: string, many: number): void => {
       if (many > 0) left.push(`node ${id} has ${many} ${what}`);
     };
-    const { coordination } = state;
+    const { coordination, scripts } = state;
     count('sessions', coordination?.sessionCount ?? 0);
+    count('one-round commits', sizeOf(coordination?.commits));
+    count(
+      'transactions that wait for a commit',
+      (coordination?.arrived.length ?? 0) + (coordination?.joining?.waiting.length ?? 0),
+    );
+    count('scripts', scripts?.count ?? 0);
+    count('commits of scripts', sizeOf(scripts?.commits));
+    count('claimed keys', scripts?.claims.size ?? 0);
     const { monotonic } = readClocks(clock, nowUs);
     radixForEach(state.groups, ({ partition, keyValues: lead }, group) => {
       // Skip a replica that is behind. A node that was removed from a group keeps its old state of it.
@@ -53,6 +61,12 @@ export function leftBehind(
     });
   }
   return left.length === 0 ? undefined : left.join(', ');
+}
+
+function sizeOf(items: RadixArray<unknown> | undefined): number {
+  let size = 0;
+  if (items !== undefined) radixForEach(items, () => void (size += 1));
+  return size;
 }
 
 type Contents = Pick<PartitionState, 'transactions'>;

@@ -16,12 +16,13 @@ import { floorsAt } from './floors.js';
 import { hasFloorFrom, wrongFloorRead } from './holds.js';
 import { wrongRead } from './keys.js';
 import { wrongLockRead } from './locks.js';
+import { describeDecisions } from './members.js';
 import { ownsAllAt, ownsAt } from './ownership.js';
 import { broken, NO_EFFECT } from './reference.js';
 import { describeSequence, wrongGift } from './sequences.js';
 import type { Effect, Reference } from './state.js';
 import { stateAt } from './timeline.js';
-import { blockedRead, wrongTransactionRead } from './transactions.js';
+import { blockedRead, wrongRevision, wrongTransactionRead } from './transactions.js';
 import { isRead, nameIn } from '../../../../core/operations/operation-table.js';
 import { answersIn } from '../../../../core/operations/joined-writes.js';
 
@@ -40,7 +41,10 @@ export function wrongOutcome(
     return wrong.find((each) => each !== undefined);
   }
   const expected = outcome === undefined ? 'nothing' : describe(outcome);
-  return describe(told) === expected ? undefined : `there it had ${expected}, not ${describe(told)}`;
+  if (describe(told) !== expected) return `there it had ${expected}, not ${describe(told)}`;
+  return outcome?.family === 'transaction' && told.family === 'transaction'
+    ? wrongRevision(outcome, told)
+    : undefined;
 }
 
 function wrongAnswer(
@@ -117,8 +121,8 @@ function describe(outcome: Outcome): string {
       return `code ${code}, token ${fencingToken}, ${owner?.join(' ') ?? 'no owner'} until ${stamp(expires)}`;
     }
     case 'transaction': {
-      const { code, at = ZERO_TIMESTAMP } = outcome;
-      return `code ${code} of ${stamp(at)}`;
+      const { code, at = ZERO_TIMESTAMP, decisions } = outcome;
+      return `code ${code} of ${stamp(at)}${describeDecisions(decisions)}`;
     }
     case 'sequence': {
       const { code, record, allocation } = outcome;

@@ -21,7 +21,7 @@ import type { KeyFact, Moment } from './keys.js';
 import { liesIn, ownsAt } from './ownership.js';
 import type { Place, Reference } from './state.js';
 import { latest, put } from './timeline.js';
-import { intentOf } from './transactions.js';
+import { intentOf } from './transaction-facts.js';
 
 /**
  * Executes a `Reclaim` command, which removes dead keys and locks, or only the keys' values and history. Returns everything that

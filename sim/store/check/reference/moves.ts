@@ -16,7 +16,7 @@ import { mostLeft } from './lease-clock.js';
 import { liesIn, type Handover, type MoveStage } from './ownership.js';
 import type { Reference } from './state.js';
 import { latest, put, stateAt } from './timeline.js';
-import { intentOf, type Course } from './transactions.js';
+import { intentOf, type Course } from './transaction-facts.js';
 
 const FIRST_PHASE = {
   BeginSending: 'sending',
