@@ -124,6 +124,7 @@ export const SIDE_CLIENT_NAMES = [
   'observers',
   'extensions',
   'listings',
+  'bursts',
 ] as const;
 export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 

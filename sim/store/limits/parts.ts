@@ -50,7 +50,7 @@ const UNREFUSED = {
 export const PARTS: Readonly<Record<string, Part>> = {
   retries: {
     bases: ['mixed', 'transactions', 'range-transactions'],
-    sideClients: ['pairs'],
+    sideClients: ['pairs', 'bursts'],
     node: UNREFUSED,
     change: withFewFaults,
     limits: ['retryWindow'],
@@ -174,12 +174,14 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   commits: {
     bases: ['mixed', 'transactions'],
-    sideClients: ['pairs'],
+    sideClients: ['pairs', 'bursts'],
     node: UNREFUSED,
     change: withFewFaults,
     limits: [
       'waitingFinishes',
       'oneRoundParts',
+      'sharedCommitParts',
+      'rememberedWriteBytes',
       'blockedScriptRuns',
       'planBytes',
       'joinedBytes',

@@ -62,6 +62,9 @@ const OWN_VALUES: Readonly<Partial<Record<LimitName, readonly number[]>>> = {
   retryWindow: [6, 12, 16, 24],
   // A commit of one round has at least two.
   oneRoundParts: [1, 2],
+  sharedCommitParts: [2, 3],
+  // Room for one write, or a few, in each of the two generations.
+  rememberedWriteBytes: [1, 600, 2_000],
   maxUncommittedBytes: [400, 1_000],
   snapshotEveryEntries: [2, 5],
   snapshotChunkBytes: [80, 400],

@@ -168,11 +168,18 @@ function* script(
   return end(context, operation, 'committed');
 }
 
+/** For a session that commits together with others. If its commit gets no outcome, it asks again and names its anchor. */
+interface InCompany {
+  readonly origin: string;
+  readonly beforeCommit: Round;
+}
+
 /** Lists a bucket in a session, if there is one, and then makes the writes. */
 export function* transactInSession(
   context: RoundContext,
   bucket: Bucket | undefined,
   writes: readonly KeyWrite[],
+  company?: InCompany,
 ): Call {
   const operation = yield* begin(context, 'session', 'atomic', {}, writes);
   const coordinatorKey = context.name;
@@ -184,10 +191,13 @@ export function* transactInSession(
     decisionDurability: 'bestEffort',
     asyncRelease: context.below(2) === 0,
     priority: 'normal',
+    ...(company && { origin: company.origin }),
   } as const;
   const id = (yield* callSession({ type: 'StartTransaction', coordinatorKey, options }))?.id;
   if (id === undefined) return end(context, operation, 'aborted');
   const handle = { id, coordinatorKey };
+  const keepsOrigin = context.settings.node.transactionOriginTags === 1;
+  operation.session = { id, origin: keepsOrigin ? company?.origin : undefined };
   const work = sessionWork(operation, bucket, writes);
   let step = work.next();
   for (let count = 1; step.done !== true; count += 1) {
@@ -202,7 +212,12 @@ export function* transactInSession(
     }
     step = work.next(outcome);
   }
-  const answer = yield* callSession({ type: 'CommitTransaction', handle });
+  if (company !== undefined) yield* company.beforeCommit;
+  let answer = yield* callSession({ type: 'CommitTransaction', handle });
+  const [anchorKey] = writes.map(({ key }) => key).sort();
+  const isKnown = answer?.code === SessionCode.aborted || answer?.code === SessionCode.committed;
+  if (company !== undefined && !isKnown && anchorKey !== undefined)
+    answer = yield* callSession({ type: 'CommitTransaction', handle, anchorKey });
   if (answer?.code === SessionCode.aborted) return end(context, operation, 'aborted');
   if (answer?.code !== SessionCode.committed) return operation;
   if (answer.commitTimestamp !== undefined) operation.at = answer.commitTimestamp;

@@ -48,6 +48,8 @@ export interface SideClient {
   readonly calmRounds?: number;
   /** Whether all workers begin their rounds at the same moment and ask the same node, which then joins their writes. */
   readonly isInBursts?: true;
+  /** In bursts, this number of the workers ask a node of their own, which is often another one. Absent for none. */
+  readonly strays?: number;
   /** Whether it writes many keys. */
   readonly isBulky?: true;
   readonly round: (context: RoundContext) => Round;

@@ -12,6 +12,7 @@ import {
   type SideClientName,
 } from '../settings.js';
 import { BULK_KEYS, BULK_SPACE, bulkKey } from './buckets.js';
+import { BURST_BUCKET } from './bursts.js';
 import { DIVIDED_BUCKET } from './observers.js';
 import type { Bucket } from './recorded-calls.js';
 import { SIDE_CLIENTS } from './side-clients.js';
@@ -30,8 +31,10 @@ export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
   const isChosen = (name: SideClientName): boolean =>
     (name !== 'diaries' || mayHaveDiaries) &&
     drawBelow(streamOf(seed, 'size', `side client ${name}`), oneIn, 0) === 0;
-  // Only observers can tell whether a read lacks a commit of several partitions.
-  const isNeeded = (name: SideClientName): boolean => name === 'observers' && settings.partitions > 1;
+  // Only observers can tell whether a read lacks a commit of several partitions. Only in bursts do many transactions share one.
+  const isNeeded = (name: SideClientName): boolean =>
+    settings.partitions > 1 &&
+    (name === 'observers' || (name === 'bursts' && settings.transactions !== undefined));
   return addSideClients(
     scenario,
     SIDE_CLIENT_NAMES.filter((name) => isNeeded(name) || isChosen(name)),
@@ -54,12 +57,13 @@ export function addSideClients(
   const joining = sideClients.includes('pairs') && {
     maxJoinedWrites: Math.max(node.maxJoinedWrites ?? 1, 4),
   };
+  const labelled = sideClients.includes('bursts') && { transactionOriginTags: 1 };
   return {
     ...scenario,
     settings: {
       ...settings,
       sideClients: [...known, ...added],
-      node: { ...node, ...roomy, ...joining },
+      node: { ...node, ...roomy, ...joining, ...labelled },
       ...(joining && { partitions: Math.max(settings.partitions, 2) }),
       ...(ranges && { ranges: added.reduce((all, name) => withSplitBucket(scenario, all, name), ranges) }),
     },
@@ -115,6 +119,7 @@ function roomFor(node: NodeSettings): Partial<NodeSettings> {
 const DIVIDED: Readonly<Partial<Record<SideClientName, Bucket>>> = {
   buckets: { name: BULK_SPACE, keys: Array.from({ length: BULK_KEYS }, (_, number) => bulkKey(number)) },
   observers: DIVIDED_BUCKET,
+  bursts: BURST_BUCKET,
 };
 
 function withSplitBucket(
@@ -127,7 +132,7 @@ function withSplitBucket(
   const stream = streamOf(
     seed,
     'fault',
-    `splits of the ${client === 'buckets' ? 'bulky' : 'observed'} bucket`,
+    `splits of the ${client === 'buckets' ? 'bulky' : client === 'observers' ? 'observed' : client} bucket`,
   );
   const splits = [1, 2].map((nth): OperatorCommand => ({
     type: 'SplitRange',

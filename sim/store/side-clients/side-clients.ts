@@ -12,6 +12,7 @@ import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario, SideClientName } from '../settings.js';
 import { clientEnvironmentOf } from '../transactions/client-environment.js';
 import { buckets } from './buckets.js';
+import { bursts } from './bursts.js';
 import { claims } from './claims.js';
 import { crowds } from './crowds.js';
 import { diaries } from './diaries.js';
@@ -42,6 +43,7 @@ export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   observers,
   extensions,
   listings,
+  bursts,
 };
 
 const US_PER_MS = 1_000;
@@ -70,7 +72,13 @@ export function startSideClients(
     const client = SIDE_CLIENTS[name];
     for (let worker = 1; worker <= client.workers; worker += 1) {
       const start = (label: string, isCalm: boolean): void =>
-        startWorker(world, scenario, context, { client, name: label, isCalm }, all);
+        startWorker(
+          world,
+          scenario,
+          context,
+          { client, name: label, isCalm, isStray: worker <= (client.strays ?? 0) },
+          all,
+        );
       start(`${name} ${worker}`, false);
       if (client.calmRounds === undefined) continue;
       all.unfinished += 1;
@@ -86,13 +94,15 @@ interface Worker {
   readonly name: string;
   /** Whether it works after the faults, and not while they last. */
   readonly isCalm: boolean;
+  /** See `SideClient.strays`. */
+  readonly isStray: boolean;
 }
 
 function startWorker(
   world: NodeWorld,
   scenario: KeyValueScenario,
   context: RunContext,
-  { client, name, isCalm }: Worker,
+  { client, name, isCalm, isStray }: Worker,
   all: SideClients,
 ): void {
   const { seed, settings } = scenario;
@@ -133,7 +143,7 @@ function startWorker(
       requests += 1;
       const requestId = `s:${name}:${requests}` as RequestId;
       ask(
-        client.isInBursts ? burst : below(1 << 20),
+        client.isInBursts ? burst + (isStray ? 1 << 20 : 0) : below(1 << 20),
         'operation' in next.value ? { requestId, ...next.value } : next.value,
         end,
       );

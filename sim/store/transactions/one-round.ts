@@ -45,6 +45,6 @@ const AIMS: readonly Change[] = [
 
 /** By seed: crashes, faults between steps, backups, splits, threads, late requests for forgotten records, or moves of replicas. */
 export function aimAtOneRound(storm: KeyValueScenario): KeyValueScenario {
-  const aimed = addSideClients((AIMS[storm.seed % AIMS.length] as Change)(storm), ['observers']);
+  const aimed = addSideClients((AIMS[storm.seed % AIMS.length] as Change)(storm), ['observers', 'bursts']);
   return { ...aimed, settings: { ...aimed.settings, node: { ...aimed.settings.node, ...ONE_ROUND } } };
 }

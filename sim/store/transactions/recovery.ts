@@ -36,6 +36,7 @@ export function disturbCommits(storm: KeyValueScenario): KeyValueScenario {
     ...settings.node,
     ...ROOMY,
     ...ONE_ROUND,
+    transactionOriginTags: 1,
     leaseMs: Math.min(settings.node.leaseMs, PACE_MS),
     // Coordinators and resolvers give up waiting within the length of a fault, in either order.
     forwardTimeoutMs: PACE_MS / 2,
@@ -48,7 +49,7 @@ export function disturbCommits(storm: KeyValueScenario): KeyValueScenario {
     ...base,
     nodes: 3,
     draws: 'by time',
-    settings: { ...settings, partitions: 3, node, transactions, sideClients: ['claims'] },
+    settings: { ...settings, partitions: 3, node, transactions, sideClients: ['claims', 'bursts'] },
     network: { ...network, maxDelayUs: Math.min(network.maxDelayUs, 8_000), inOrder: false },
     disk: { ...disk, maxSyncUs: Math.min(disk.maxSyncUs, 5_000) },
     workload: {
