@@ -71,6 +71,7 @@ export function sharesWithin(
     readValueBytes: shareOf('valuesForReads', limitBytes),
     sessionBytes: guarded('sessions'),
     scriptBytes: guarded('scripts'),
+    rememberedWriteBytes: shareOf('rememberedWrites', limitBytes),
     planBytes: guarded('runningPlans'),
     transactionLockBytes: guarded('transactionLocks'),
   };

@@ -34,10 +34,12 @@ export function ride(
   });
 }
 
-/** Whether a rider may end a write intent that this operation would meet. */
-export function needsRider({ riders }: Gateway, group: GroupId, operation: Operation): boolean {
+/** Takes the riders that may end a write intent which this operation would meet. */
+export function takeNeededRiders(own: Gateway, group: GroupId, operation: Operation): readonly Rider[] {
   const isMet = ({ key }: StagedWrite): boolean => !('key' in operation) || operation.key === key;
-  return riders.some((rider) => rider.group === group && rider.settles.some(isMet));
+  const needed = own.riders.filter((rider) => rider.group === group && rider.settles.some(isMet));
+  if (needed.length > 0) own.riders = own.riders.filter((rider) => !needed.includes(rider));
+  return needed;
 }
 
 /** Takes the riders that are to be sent now, with these writes. */

@@ -57,6 +57,8 @@ const SHARES = {
   sessionValues: { part: 1 / 4 },
   openScripts: FREE_HEAP,
   scripts: { part: 1 / 4, afterBytes: 128 << 20, leastBytes: 8 << 20 },
+  /** They need to last only until this node's replicas have them. */
+  rememberedWrites: { part: 1 / 256, mostBytes: 2 << 20 },
   cachedPlans: { part: 1 / 16 },
   runningPlans: { part: 1 / 16 },
   transactionLocks: TRANSACTIONS,

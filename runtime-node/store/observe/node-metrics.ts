@@ -9,6 +9,7 @@ import { isHostedBy } from '../../../core/node/status.js';
 import { usageOfNode } from '../../../core/node/threads/shares.js';
 import { gauge, type MetricFamily, type Sample } from '../../adapter/support/exposition.js';
 import type { WorkCounts } from '../node-host.js';
+import { commitFamilies } from './commit-metrics.js';
 import { workFamilies } from './work-counts.js';
 
 interface GroupGauge {
@@ -109,6 +110,7 @@ export function nodeFamilies({ state, waiting, work }: NodeReadings): readonly M
       type: 'counter',
       samples: [{ value: state.coordination?.deadlocks ?? 0 }],
     },
+    ...commitFamilies(state),
     gauge(
       'wavetank_keys_memory_bytes',
       'An upper estimate of the memory that keys and their small values take.',

@@ -1,7 +1,7 @@
 /**
  * Reports to the node's state machine whether its threads have spare CPU time. The node delays writes briefly to join them into
  * one log entry, which saves CPU time. If the disks or the network are the bottleneck, that delay gains nothing
- * (`core/actors/gateway/joining.ts`).
+ * (`core/actors/gathering.ts`).
  */
 
 import { hostRequest } from '../../../core/messages/admin.js';
@@ -26,8 +26,9 @@ export function watchSpareCpu(
 ): () => void {
   let before = { atMs: host.now(), busyMs: busyMs(), writesWait: false };
   const interval = setInterval(() => {
-    const { joining, hasSpareCpu: known = false } = host.state();
-    const now = { atMs: host.now(), busyMs: busyMs(), writesWait: (joining?.waiting.length ?? 0) > 0 };
+    const { joining, coordination, hasSpareCpu: known = false } = host.state();
+    const writesWait = [joining, coordination?.joining].some((one) => (one?.waiting.length ?? 0) > 0);
+    const now = { atMs: host.now(), busyMs: busyMs(), writesWait };
     const mostMs = Math.max(...now.busyMs.map((ms, thread) => ms - (before.busyMs[thread] ?? 0)));
     const share = mostMs / (now.atMs - before.atMs);
     // The CPU counts as spare only if writes were waiting at both readings. An interval without writes says nothing about their
