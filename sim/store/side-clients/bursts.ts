@@ -24,9 +24,9 @@ export const BURST_BUCKET: Bucket = {
 };
 
 export const bursts: SideClient = {
-  workers: 12,
+  workers: 10,
   strays: 3,
-  requests: 16,
+  requests: 10,
   calmRounds: 1,
   pauses: 3,
   isInBursts: true,
