@@ -24,11 +24,11 @@ export const BURST_BUCKET: Bucket = {
 };
 
 export const bursts: SideClient = {
-  workers: 10,
-  strays: 3,
-  requests: 10,
+  workers: 13,
+  strays: 4,
+  requests: 6,
   calmRounds: 1,
-  pauses: 3,
+  pauses: 4,
   isInBursts: true,
   *round(context) {
     for (let nth = 1; nth <= TRANSACTIONS_PER_ROUND; nth += 1) {
@@ -37,6 +37,7 @@ export const bursts: SideClient = {
         appendInScript,
         appendInScript,
         appendInScript,
+        appendInSession,
         appendInSession,
         setKeys,
         setTimedKeys,

@@ -33,12 +33,15 @@ export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
     drawBelow(streamOf(seed, 'size', `side client ${name}`), oneIn, 0) === 0;
   // Only observers can tell whether a read lacks a commit of several partitions. Only in bursts do many transactions share one.
   const isNeeded = (name: SideClientName): boolean =>
-    settings.partitions > 1 &&
-    (name === 'observers' || (name === 'bursts' && settings.transactions !== undefined));
+    settings.partitions > 1 && (name === 'observers' || (name === 'bursts' && mayShareCommits(settings)));
   return addSideClients(
     scenario,
     SIDE_CLIENT_NAMES.filter((name) => isNeeded(name) || isChosen(name)),
   );
+}
+
+function mayShareCommits({ transactions, node }: KeyValueSettings): boolean {
+  return transactions !== undefined && node.oneRoundCommits === 1 && node.maxJoinedWrites > 1;
 }
 
 export function addSideClients(
