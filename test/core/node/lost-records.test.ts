@@ -17,12 +17,17 @@ const TOKEN = 1_000_000;
 const otherKeyIn = (group: number) =>
   Array.from({ length: 99 }, (_, i) => `other${i}`).find((key) => partitionOfKey(key, 4) === group) as string;
 
-function start(cluster: TestCluster, node: number, [a, b] = [A, B]): () => RunAnswer | undefined {
+function start(
+  cluster: TestCluster,
+  node: number,
+  [a, b] = [A, B],
+  token = TOKEN,
+): () => RunAnswer | undefined {
   const script = utf8Bytes(`set "${a}" "new" set "${b}" "new"`);
-  cluster.ask(node, TOKEN, {
+  cluster.ask(node, token, {
     transaction: { type: 'RunScript', script, parameters: [], priority: 'normal' },
   });
-  return () => cluster.node(node).said.get(TOKEN) as RunAnswer | undefined;
+  return () => cluster.node(node).said.get(token) as RunAnswer | undefined;
 }
 
 /** The coordinator leads neither partition. */
@@ -93,6 +98,22 @@ it('a script runs again if a merge removes a participant before its prepare arri
 
   expect(ranged.until(answer).code).toBe(ScriptCode.set);
   expect(['k/9', 'other'].map((key) => ranged.read(key))).toEqual(['new', 'new']);
+});
+
+it('a script releases its keys if a merge has brought them into one partition while it waited', () => {
+  const ranged = new Ranged({ rangeSplitSettleWindowMs: 0, rangeRetireAfterMs: 0 });
+  const { cluster } = ranged;
+  ranged.fill('1289');
+  const partition = ranged.split('k/5').partition as number;
+  const node = (cluster.leader(partition).id % 3) + 1;
+  ranged.passes = (one) =>
+    !('group' in one.message && one.message.group === partition && carries(one, 'Prepare'));
+  const answers = [TOKEN, TOKEN + 1].map((token) => start(cluster, node, ['k/1', 'k/9'], token));
+
+  expect(ranged.command({ type: 'MergeRanges' }).merges).toBe(1);
+
+  expect(answers.map((answer) => ranged.until(answer).code)).toEqual([ScriptCode.set, ScriptCode.set]);
+  expect(cluster.node(node).state.scripts?.claims.size).toBe(0);
 });
 
 it('an abort after a prepare without an answer does not say that the outcome is unknown', () => {
