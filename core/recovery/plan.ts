@@ -29,12 +29,13 @@ import {
   type SkippedLock,
   type SkippedSequence,
 } from './counters.js';
+import { endTransactions } from './ending.js';
 import { findMessagesInDoubt, type EntityDoubts } from './entity-messages.js';
 import { withFloorOf, withoutMembers } from './meta-group.js';
 import { settleRanges, type DamagedRange } from './ranges.js';
 import { replay, type Reading, type Replayed, type ReplayTuning } from './replay.js';
 import { survivorsOf, type Folder, type Survivor } from './survivors.js';
-import { endTransaction, judgeTransactions, type TransactionFate } from './transactions.js';
+import { judgeTransactions, type TransactionFate } from './transactions.js';
 import { takeStalePages } from '../partition/paging/paged-maps.js';
 
 export interface RecoveryOptions {
@@ -128,10 +129,7 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
   const incomplete = partitions.filter((each) => !isComplete(each));
   const isHashed = ({ group }: Replayed): boolean => group !== META_GROUP && group <= map.pool;
   const doubts = yield* findMessagesInDoubt(map, partitions.filter(isHashed), incomplete.filter(isHashed));
-  const byGroup = new Map(partitions.map((partition) => [partition.group, partition]));
-  for (const fate of transactions) {
-    for (const { group } of fate.parts) yield* endTransaction(byGroup.get(group) as Replayed, fate);
-  }
+  for (const partition of partitions) yield* endTransactions(partition, transactions);
   const lockWaitMs = incomplete.length === 0 ? 0 : (options.lockWaitMs ?? (yield* lockWaitOf(partitions)));
   const skipped: Skipped[] = [];
   for (const partition of incomplete) {

@@ -1,8 +1,7 @@
-/** Applying a surviving log to its snapshot, as a node would, and noting what the partition knows of each transaction. */
+/** Applying a surviving log to its snapshot, as a node would, and noting what the partition knows of each transaction (`sightings.ts`). */
 
 import { valueKey } from '../actors/background-writer/value-records.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import { mapForEach } from '../collections/ordered-map.js';
 import { PageFault, type Page } from '../collections/tree-node.js';
 import type { KeySpan } from '../keys/key-span.js';
 import { assert } from '../machine/assert.js';
@@ -15,18 +14,10 @@ import {
   type RequestId,
 } from '../operations/command.js';
 import type { ValueReference } from '../operations/entries.js';
-import type { Decision, TransactionId } from '../operations/transaction-command.js';
 import { NOTHING_SEPARATED, type Separated } from '../partition/contents.js';
 import { missingForEntry } from '../partition/paging/footprint.js';
 import { takeStalePages } from '../partition/paging/paged-maps.js';
 import { applyEntry, applyNothing, EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
-import { recordOf, voteOf } from '../partition/transactions/transaction-records.js';
-import {
-  forEachPrepared,
-  preparedIn,
-  type PreparedTransaction,
-  type TransactionRecord,
-} from '../partition/transactions/write-intents.js';
 import { META_GROUP } from '../placement/roster.js';
 import { entryAt } from '../raft/log.js';
 import type { FullTuning } from '../settings/tuning.js';
@@ -36,6 +27,7 @@ import { isRecordOf, newRecords } from '../wire/records/history-records.js';
 import { withPageLoaded } from '../wire/records/leaf-pages.js';
 import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
 import type { BestLog } from './best-log.js';
+import { noteOperation, sightingsIn, type Sightings } from './sightings.js';
 import { damaged, RecoveryRefused, type Folder } from './survivors.js';
 import { operationsIn } from '../operations/joined-writes.js';
 import { namedIn, soleOperationOf, type LogEntry } from '../operations/log-entry.js';
@@ -68,20 +60,9 @@ export interface Replayed {
   /** Separated values and archived revisions that were made after the snapshot, by their numbers. */
   readonly written: Map<number, Uint8Array>;
   /** Every transaction that the snapshot or the log mentions, also those that the state has forgotten since. */
-  readonly sightings: Map<TransactionId, Sighting>;
+  readonly sightings: Sightings;
   /** The ranges that the log gives away, each with the last state that had it. */
   readonly ceded: { readonly span: KeySpan; readonly move: number; readonly state: PartitionState }[];
-}
-
-export interface Sighting {
-  record?: TransactionRecord;
-  prepared?: PreparedTransaction;
-  /** The keys that the transaction writes in this partition; absent if only its record in the snapshot is left. */
-  keys?: readonly string[];
-  /** The log entry that committed or aborted the transaction's writes in this partition, with the decision. */
-  end?: { readonly index: LogIndex; readonly decision: Decision };
-  /** The record is only what a resolver's probe has left. It does not show that the partition ever had the writes. */
-  isOnlyProbed?: true;
 }
 
 /**
@@ -100,12 +81,9 @@ export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): 
     state,
     certainUntil: state.lastModified,
     written: new Map(),
-    sightings: new Map(),
+    sightings: sightingsIn(state),
     ceded: [],
   };
-  const see = (name: string): void => void sight(partition, name as TransactionId);
-  forEachPrepared(state, see);
-  for (const records of [state.transactions.open, state.transactions.closed]) mapForEach(records, see);
 
   for (let index = logIndex(state.applied + 1); index <= through; index = logIndex(index + 1)) {
     try {
@@ -131,7 +109,8 @@ function* applyStored(partition: Replayed, index: LogIndex): Reading<void> {
   assert(entry.ok, () => `it cannot be read: ${entry.ok ? '' : entry.reason}`);
   yield* applyNext(partition, entry.value);
   if (index <= log.committed) partition.certainUntil = partition.state.lastModified;
-  for (const operation of operationsIn(namedIn(entry.value))) noteTransaction(partition, before, operation);
+  for (const operation of operationsIn(namedIn(entry.value)))
+    noteOperation(partition.sightings, { before, state: partition.state }, operation);
   const { ranges, transfer } = partition.state.ownership ?? {};
   if (transfer?.phase === 'ceded' && ranges !== before.ownership?.ranges)
     partition.ceded.push({ span: transfer.span, move: transfer.move, state: before });
@@ -217,44 +196,4 @@ export function* readReference({ log, written }: Replayed, reference: ValueRefer
     folder.name,
     `the record "${key}" ${record === undefined ? 'is missing' : 'has other contents'}`,
   );
-}
-
-/** Records the current state of the transaction in this partition. */
-function sight({ state, sightings }: Replayed, transaction: TransactionId): Sighting | undefined {
-  const record = recordOf(state, transaction);
-  const prepared = preparedIn(state, transaction);
-  if (record === undefined && prepared === undefined) return undefined;
-  const sighting = sightings.get(transaction) ?? {};
-  sightings.set(transaction, sighting);
-  if (record !== undefined) sighting.record = record;
-  if (prepared !== undefined) {
-    sighting.prepared = prepared;
-    sighting.keys = prepared.writes.map(({ key }) => key);
-  } else if (record?.state === 'Undecided') sighting.keys ??= [];
-  return sighting;
-}
-
-function noteTransaction(partition: Replayed, before: PartitionState, operation: Operation): void {
-  if (!('transaction' in operation) || operation.type === 'GetDecision') return;
-  const { transaction } = operation;
-  // A resolver's late `Settle` has no effect, and its decision may be wrong.
-  if (operation.type === 'Settle' && operation.oneRound === true && voteOf(before, transaction) === undefined)
-    return;
-  const isNew = !partition.sightings.has(transaction);
-  const sighting = sight(partition, transaction);
-  if (sighting === undefined || sighting.end !== undefined) return;
-  if (isNew && operation.type === 'Decide' && operation.oneRound === true) sighting.isOnlyProbed = true;
-  const { state } = partition;
-  const index = state.applied;
-  if (operation.type === 'Settle') {
-    const wasSettledBefore = preparedIn(before, transaction) === undefined && sighting.keys === undefined;
-    // A repeated `Settle` reveals the decision about writes that the snapshot already includes. Index 0 marks that shortening the
-    // log cannot undo them.
-    if (preparedIn(state, transaction) === undefined && operation.decision.type !== 'ByMember')
-      sighting.end = { index: wasSettledBefore ? logIndex(0) : index, decision: operation.decision };
-  } else if (operation.type === 'CommitAtOnce' && recordOf(before, transaction) === undefined) {
-    if (sighting.record?.state !== 'Committed') return;
-    sighting.keys = operation.writes.map(({ key }) => key);
-    sighting.end = { index, decision: { type: 'Commit', at: sighting.record.at } };
-  }
 }

@@ -1,8 +1,8 @@
-/** Reads the timestamp in transaction ids. */
+/** Reads the timestamp in transaction ids, and names the members of a shared commit. */
 
 import { timestampAfter, type Timestamp } from '../clock/hybrid-clock.js';
 import { nodeId, wallMs } from '../machine/units.js';
-import type { CommitMember, TransactionId } from '../operations/transaction-command.js';
+import { transactionIdOf, type CommitMember, type TransactionId } from '../operations/transaction-command.js';
 
 const NAME = /^(\d+)\.(\d+)\.(\d+)(?:\.|$)/;
 
@@ -24,4 +24,17 @@ export function timestampOfMember(
   { number, session }: Pick<CommitMember, 'number' | 'session'>,
 ): Timestamp | undefined {
   return session === undefined ? timestampAfter(commit, number) : timestampOf(session);
+}
+
+/** The id of a member of a shared commit: that of its session, or that of the commit with the member's timestamp. */
+export function idOfMember(
+  commit: TransactionId,
+  member: Pick<CommitMember, 'number' | 'session'>,
+): TransactionId {
+  if (member.session !== undefined) return member.session;
+  const ofCommit = timestampOf(commit);
+  const own = ofCommit && timestampOfMember(ofCommit, member);
+  return own === undefined
+    ? (`${commit}.${member.number}` as TransactionId)
+    : transactionIdOf(own, commit.replace(NAME, ''));
 }

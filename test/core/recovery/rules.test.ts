@@ -2,18 +2,11 @@
 
 import { describe, expect, it } from 'vitest';
 
-import {
-  EMPTY_PARTITION,
-  groupId,
-  logIndex,
-  type Command,
-  type PartitionState,
-} from '../../../core/index.js';
+import { EMPTY_PARTITION, groupId, logIndex, type PartitionState } from '../../../core/index.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { utf8Bytes } from '../../../core/data/utf8.js';
 import { ROSTER_KEY } from '../../../core/placement/roster.js';
 import { simpleConfiguration } from '../../../core/raft/configuration.js';
-import { encodeCommand } from '../../../core/wire/operations/command.js';
 import { bestLog } from '../../../core/recovery/best-log.js';
 import { brokenEntryOf } from '../../../core/recovery/broken-entry.js';
 import { withFloorOf } from '../../../core/recovery/meta-group.js';
@@ -24,70 +17,7 @@ import { survivorsOf, type Folder } from '../../../core/recovery/survivors.js';
 import { judgeTransactions } from '../../../core/recovery/transactions.js';
 import { reportText } from '../../../runtime-node/store/recovery/report-text.js';
 import { perform } from './simulated-disks.js';
-
-/** An operation, a payload, or a configuration; in term 1 unless it says so. */
-type Line = Record<string, unknown> & { term?: number; config?: unknown };
-interface Log {
-  lines: Line[];
-  commit?: number;
-}
-
-const stamp = (wall: number) => ({ wall, counter: 0, node: 1 });
-
-function folder(
-  node: number,
-  logs: Record<number, Log>,
-  identity: object = {},
-  rest: Partial<Folder> = {},
-): Folder {
-  const stored: unknown[] = Object.entries(logs).flatMap(([group, { lines, commit = 0 }]) => {
-    const entries = lines.map(({ term = 1, config, ...operation }, i) => {
-      if ('payload' in operation) return { term, ...operation };
-      if (config !== undefined) return { term, payload: new Uint8Array(), config };
-      const command = { requestId: `r${term}-${i}`, basis: 0, stampedAt: stamp(100 + i), operation };
-      return { term, payload: encodeCommand(command as unknown as Command) };
-    });
-    const prefix = `group/${group.padStart(8, '0')}`;
-    return [
-      { key: `${prefix}/commit`, value: { type: 'Commit', index: commit } },
-      { key: `${prefix}/hard`, value: { type: 'HardState', term: entries.at(-1)?.term, vote: 0 } },
-      { key: `${prefix}/segment/0`, value: { type: 'Segment', firstIndex: 1, entries } },
-    ];
-  });
-  const founders = [1, 2, 3].map((id) => ({ node: id }));
-  const value = { type: 'Identity', node, cluster: 'c1', member: node, founders, heard: [], ...identity };
-  stored.push({ key: 'identity', value });
-  return {
-    name: `f${node}`,
-    cluster: 'c',
-    node,
-    partitions: 2,
-    voters: [1, 2, 3],
-    stored,
-    ...rest,
-  } as Folder;
-}
-
-const tuning = { retryWindow: 1_000, separateValuesFrom: 512, hotRevisions: 1 };
-
-function recover(folders: Folder[], isAtomic = false) {
-  const { partitions, report } = perform(planRecovery(folders, { tuning, skip: 1_000, isAtomic }));
-  const text = (group: number, key: string) => {
-    const value = mapGet((partitions[group]?.state ?? EMPTY_PARTITION).keys, key)?.value;
-    return value === undefined ? undefined : Buffer.from(value as Uint8Array).toString();
-  };
-  return { report, text, fates: report.transactions.map(({ fate }) => fate) };
-}
-
-const set = (key: string, value: string, term = 1): Line => ({
-  term,
-  type: 'Set',
-  key,
-  value: utf8Bytes(value),
-  flags: 0,
-  compareValue: null,
-  compareRevision: 0,
-});
+import { folder, recover, replayWithSnapshot, set, stamp, tuning, type Line } from './written-logs.js';
 
 describe('a committed entry that cannot be applied', () => {
   // It settles a transaction against the decision that the partition has recorded.
@@ -277,18 +207,7 @@ describe('a one-round commit', () => {
 
   /** The fates if the first `length` entries of partition 1 are in its snapshot. */
   function fatesWithSnapshot(from: Folder, length: number, forgotten = 0) {
-    const partitions = [1, 2].map((group) => {
-      const log = bestLog(groupId(group), survivorsOf([from]));
-      const { lastIndex } = log.raft.log;
-      if (group === 2) return perform(replay(log, lastIndex, tuning));
-      const { state } = perform(replay(log, logIndex(length), tuning));
-      const snapshot = {
-        index: length,
-        term: 1,
-        state: { ...state, retries: { ...state.retries, forgotten } },
-      } as never;
-      return perform(replay({ ...log, raft: { ...log.raft, snapshot } }, lastIndex, tuning));
-    });
+    const partitions = [replayWithSnapshot(from, 1, length, forgotten), replayWithSnapshot(from, 2, 0)];
     return judgeTransactions(partitions).map(({ fate }) => fate);
   }
 

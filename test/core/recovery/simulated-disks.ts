@@ -16,6 +16,9 @@ import { bootRecords } from '../../../sim/world/disk.js';
 import type { Operation } from '../../../core/operations/command.js';
 import { operationsIn } from '../../../core/operations/joined-writes.js';
 import { namedIn } from '../../../core/operations/log-entry.js';
+import { forEachMember } from '../../../core/operations/members.js';
+import type { Decision, StagedWrite } from '../../../core/operations/transaction-command.js';
+import { idOfMember } from '../../../core/transactions/names.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
 
 export interface Disk extends Folder {
@@ -40,6 +43,8 @@ export interface Truth {
   /** The newest revision of each key that any node has applied. */
   readonly revisions: Map<string, number>;
   readonly transactions: Map<string, Committing>;
+  /** The ids of the members of shared commits, by their numbers and commits. */
+  readonly members: Map<string, string>;
 }
 
 export interface Moment {
@@ -56,6 +61,7 @@ export function* momentsOf(scenario: KeyValueScenario, every: number, most: numb
     groups: [],
     revisions: new Map(),
     transactions: new Map(),
+    members: new Map(),
   };
   let hasCommitted = false;
   const see = (before: NodeState | undefined, state: NodeState) => {
@@ -116,20 +122,37 @@ export function* momentsOf(scenario: KeyValueScenario, every: number, most: numb
   }
 }
 
-function noteTransaction({ transactions }: Truth, { payload }: Entry): void {
+function noteTransaction(truth: Truth, { payload }: Entry): void {
   const command = payload.length === 0 ? undefined : decodeEntry(payload);
   if (command?.ok !== true) return;
-  for (const operation of operationsIn(namedIn(command.value))) noteOperation(transactions, operation);
+  for (const operation of operationsIn(namedIn(command.value))) noteOperation(truth, operation);
 }
 
-function noteOperation(transactions: Truth['transactions'], operation: Operation): void {
+function noteOperation({ transactions, members }: Truth, operation: Operation): void {
   if (operation.type !== 'Prepare' && operation.type !== 'CommitAtOnce' && operation.type !== 'Settle')
     return;
-  const known: Committing = transactions.get(operation.transaction) ?? { keys: new Set() };
-  transactions.set(operation.transaction, known);
-  if (operation.type !== 'Settle') {
-    for (const { type, key } of operation.writes) if (type !== 'Extend') known.keys.add(key);
-  } else if (operation.decision.type === 'Commit') known.at = operation.decision.at;
+  const { transaction } = operation;
+  const addKeys = (name: string, writes: readonly StagedWrite[]) => {
+    const known: Committing = transactions.get(name) ?? { keys: new Set() };
+    transactions.set(name, known);
+    for (const { type, key } of writes) if (type !== 'Extend') known.keys.add(key);
+  };
+  const decide = (name: string | undefined, decision: Decision) => {
+    const known = name === undefined ? undefined : transactions.get(name);
+    if (known !== undefined && decision.type === 'Commit') known.at = decision.at;
+  };
+  if (operation.type === 'Prepare' && operation.members !== undefined) {
+    forEachMember(operation.members, (member, firstWrite) => {
+      const name = idOfMember(transaction, member);
+      members.set(`${member.number} of ${transaction}`, name);
+      addKeys(name, operation.writes.slice(firstWrite, firstWrite + member.writes));
+    });
+  } else if (operation.type !== 'Settle') addKeys(transaction, operation.writes);
+  else if (operation.decision.type !== 'ByMember') decide(transaction, operation.decision);
+  else {
+    for (const { members: numbers, decision } of operation.decision.decisions)
+      for (const number of numbers) decide(members.get(`${number} of ${transaction}`), decision);
+  }
 }
 
 export function perform<Result>(work: Reading<Result>): Result {

@@ -191,7 +191,7 @@ export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'recover-late-abort',
       'a recovery believes a late resolver',
-      edit('core/recovery/replay.ts', 'voteOf(before, transaction) === undefined', 'false'),
+      edit('core/recovery/sightings.ts', 'voteOf(before, transaction) === undefined', 'false'),
     ),
   ],
   'test/core/node/one-round-commits.test.ts': [
