@@ -26,6 +26,8 @@ const RUNS: readonly (readonly [profile: string, seed: number, every: number])[]
   ['transactions', 8, 52],
   ['short-commits', 1, 39],
   ['one-round', 15, 13],
+  ['one-round', 1, 13],
+  ['one-round', 12, 13],
   ['cold-transactions', 5, 26],
   ['cold-keys', 8, 13],
   ['membership', 9, 26],
@@ -128,6 +130,8 @@ function check(disks: readonly Disk[], moment: Moment, isAtomic: boolean, seen: 
   const hasLost = report.ranges.length > 0 || report.partitions.some(({ isLost }) => isLost);
   if (report.isComplete || !(hasForgotten || hasLost)) expect(unnamed, where).toEqual([]);
   for (const { fate } of report.transactions) seen.add(isAtomic ? `atomic ${fate}` : fate);
+  for (const { fate, memberOf } of report.transactions)
+    if (memberOf !== undefined) seen.add(`member ${fate}`);
   seen.add(report.isComplete ? 'complete' : 'incomplete');
   if (hasLost) seen.add('lost partition');
   if (plan.partitions.length > plan.layout.partitions + 1) seen.add('split');
@@ -178,6 +182,9 @@ describe('a recovery from simulated disks', () => {
       'aborted',
       'torn',
       'unknown',
+      'member committed',
+      'member aborted',
+      'member torn',
       'taken back',
       'older copy',
       'pages',
