@@ -28,17 +28,20 @@ import {
   silence,
 } from './one-round/coordinator.js';
 import { execute, forget, newPart } from './one-round/partitions.js';
-import { PROPERTIES, PROPERTIES_OF_SHARING } from './one-round/properties.js';
+import { PROPERTIES } from './one-round/properties.js';
 import { requestsOfResolvers } from './one-round/resolvers.js';
-import { COMMIT, keyOf, shared, textOf, type World } from './one-round/world.js';
+import { COMMIT, keyOf, numberOf, shared, textOf, type World } from './one-round/world.js';
 
 export interface OneRoundBound {
+  /** One to three. */
   readonly members: readonly MemberBound[];
   /**
    * The most faults that the coordinator meets on one path. An answer is delayed or lost, a partition is silent until the coordinator
    * gives it up, or one copy of a `Prepare` is refused and another may still take effect.
    */
   readonly faults: number;
+  /** The partitions whose retry window may pass; all if absent. */
+  readonly forgetful?: readonly number[];
 }
 
 export interface MemberBound {
@@ -55,13 +58,16 @@ type Action = readonly [name: string, next: () => World];
 
 const REFUSAL = shared({ family: 'transaction', code: TransactionCode.aborted } as const);
 
-export function oneRoundModel({ members, faults }: OneRoundBound): StateModel<World, Action> {
+export function oneRoundModel({ members, faults, forgetful }: OneRoundBound): StateModel<World, Action> {
   const commit = newOneRound(COMMIT, members.map(readyOf), () => logIndex(0));
   const copies = copiesUnderLocks(commit, members);
   const parts = commit.voters.map((_, place) => newPart(groupId(place + 1)));
   return {
     initial: [{ coordinator: newCoordinator(commit), parts, delayed: parts.map(() => undefined), faults }],
-    actions: (world) => (world.broken === undefined ? [...actionsOf(world, copies)] : []),
+    actions: (world) =>
+      world.broken === undefined
+        ? [...actionsOf(world, copies, forgetful ?? parts.map(({ group }) => group))]
+        : [],
     next(world, [, next]) {
       try {
         const after = next();
@@ -73,11 +79,11 @@ export function oneRoundModel({ members, faults }: OneRoundBound): StateModel<Wo
     describe: ([name]) => name,
     fingerprint(world, into) {
       for (const { id } of [world.coordinator, ...world.parts]) put(into, id);
-      for (const outcome of world.delayed) putText(into, outcome === undefined ? '' : textOf(outcome));
+      for (const outcome of world.delayed) put(into, outcome === undefined ? -1 : numberOf(outcome));
       put(into, world.faults);
       putText(into, world.broken ?? '');
     },
-    properties: members.length === 1 ? PROPERTIES : [...PROPERTIES, ...PROPERTIES_OF_SHARING],
+    properties: PROPERTIES,
   };
 }
 
@@ -112,11 +118,15 @@ function copiesUnderLocks(
   });
 }
 
-function* actionsOf(world: World, copies: readonly TransactionOperation[]): Generator<Action> {
-  const { coordinator, parts, delayed, faults } = world;
+function* actionsOf(
+  world: World,
+  copies: readonly TransactionOperation[],
+  forgetful: readonly number[],
+): Generator<Action> {
+  const { coordinator, delayed, faults } = world;
   for (const request of new Set([...coordinator.sent, ...copies, ...requestsOfResolvers(world)]))
     yield [textOf(request), () => execute(world, request).world];
-  for (const { group } of parts) yield [`${group} forgets`, () => forget(world, group)];
+  for (const group of forgetful) yield [`${group} forgets`, () => forget(world, groupId(group))];
   const { voters } = coordinator.commit;
   if (isSlowDue(coordinator) && voters.some(({ request }) => request !== undefined))
     yield ['the wait for other members ends', () => fire(world, 'slow')];

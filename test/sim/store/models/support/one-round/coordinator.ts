@@ -19,11 +19,26 @@ import {
   type Voter,
 } from '../../../../../../core/transactions/one-round/state.js';
 import { execute } from './partitions.js';
-import { cached, COMMIT, interning, shared, union, type Coordinator, type World } from './world.js';
+import { cached, COMMIT, interning, numberOf, shared, union, type Coordinator, type World } from './world.js';
 
 const NOW = monotonicMs(0);
 
-const intern = interning<Omit<Coordinator, 'id'>>();
+const intern = interning<Omit<Coordinator, 'id'>>(({ commit, told, asked, sent }) => {
+  const isGone = commit.voters.every(({ request }) => request === undefined);
+  // `sent` has every `Prepare`.
+  const voters = commit.voters.map(({ prepare: _, ...voter }) =>
+    isGone ? [voter.givenUp, voter.failure] : voter,
+  );
+  const pending = commit.voters.map(({ request }, place) => request && numberOf(asked[place] as object));
+  return [
+    isGone || [commit.results, commit.lost, commit.slowAt],
+    voters,
+    pending,
+    told,
+    sent.map(numberOf),
+    commit.members,
+  ];
+});
 
 export function newCoordinator(commit: OneRoundCommit): Coordinator {
   return step(

@@ -8,8 +8,9 @@ import { applyCommand, EMPTY_PARTITION, type Applied } from '../../../../../../c
 import { forgetRecords } from '../../../../../../core/partition/transactions/transaction-records.js';
 import { readTransaction } from '../../../../../../core/partition/transactions/two-phase-commit.js';
 import { intentOn, preparedIn } from '../../../../../../core/partition/transactions/write-intents.js';
-import { mapGet } from '../../../../../../core/collections/ordered-map.js';
-import { voteIn, type Vote } from '../../../../../../core/transactions/votes.js';
+import { decisionAbout } from '../../../../../../core/operations/members.js';
+import { mapForEach, mapGet, type OrderedMap } from '../../../../../../core/collections/ordered-map.js';
+import { decisionIn, voteIn, type Vote } from '../../../../../../core/transactions/votes.js';
 import {
   cached,
   COMMIT,
@@ -26,7 +27,29 @@ import {
 /** All entries get the index after this one, so that repeated requests make no new states. */
 const APPLIED = logIndex(10);
 
-const intern = interning<Omit<Part, 'id'>>();
+/** The numbers that members may have. */
+const NUMBERS = [1, 2, 3];
+
+const intern = interning<Omit<Part, 'id'>>(({ group, state, isOld, votes, placed }) => {
+  const { keys, transactions, lastModified } = state;
+  const { prepared, open, closed } = transactions;
+  // A resolver reads from a vote only what it says about one member.
+  const opinions = NUMBERS.map((number) =>
+    union(
+      [],
+      votes.map(
+        (vote) => decisionAbout(vote.decisions, number)?.decision ?? decisionIn(vote) ?? { at: vote.at },
+      ),
+    ),
+  );
+  return [group, isOld, placed, opinions, lastModified, [keys, prepared, open, closed].map(entriesOf)];
+});
+
+function entriesOf(map: OrderedMap<unknown>): readonly unknown[] {
+  const entries: unknown[] = [];
+  mapForEach(map, (key, value) => void entries.push(key, value));
+  return entries;
+}
 
 export function newPart(group: GroupId): Part {
   const state = { ...EMPTY_PARTITION, applied: APPLIED };

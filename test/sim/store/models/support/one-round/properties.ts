@@ -9,7 +9,7 @@ import type {
 } from '../../../../../../core/operations/transaction-command.js';
 import { decisionOf } from '../../../../../../core/partition/transactions/transaction-records.js';
 import { voterOf, type Member } from '../../../../../../core/transactions/one-round/state.js';
-import { alwaysHolds, sometimesHolds, type Property } from '../../../../../../sim/explore/model.js';
+import { alwaysHolds, type Property } from '../../../../../../sim/explore/model.js';
 import { answer, fire, isSlowDue, isUnanswered } from './coordinator.js';
 import { apply, executeIn, hasIntent, hasVotedFor, versionOf } from './partitions.js';
 import { decisionsIn, resolve } from './resolvers.js';
@@ -45,8 +45,13 @@ function always(name: string, holds: (view: View) => boolean): Property<World> {
   };
 }
 
-const sometimes = (name: string, holds: (view: View) => boolean) =>
-  sometimesHolds<World>(name, (world) => viewsOf(world).some(holds));
+/** Whether a state is reached depends on the bound, so each test names those that it needs. */
+const sometimes = (name: string, holds: (view: View) => boolean): Property<World> => ({
+  type: 'Sometimes',
+  name,
+  optional: true,
+  holds: (world) => viewsOf(world).some(holds),
+});
 
 export const PROPERTIES: readonly Property<World>[] = [
   {
@@ -128,11 +133,10 @@ export const PROPERTIES: readonly Property<World>[] = [
         decisionsIn(world, part, member).some(({ type }) => type === 'Abort'),
     ),
   ),
-];
-
-export const PROPERTIES_OF_SHARING: readonly Property<World>[] = [
-  sometimesHolds('one member commits, and another is aborted', ({ coordinator: { told } }) =>
-    ['Committed', 'Aborted'].every((type) => told.some((verdict) => verdict?.type === type)),
+  sometimes(
+    'it commits, and another member is aborted',
+    ({ world, told }) =>
+      told?.type === 'Committed' && world.coordinator.told.some((other) => other?.type === 'Aborted'),
   ),
   sometimes('a partition has settled only some members', ({ number, parts }) =>
     parts.some((part) => versionOf(part, number) !== undefined && part.state.transactions.intents.size > 0),

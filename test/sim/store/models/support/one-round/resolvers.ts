@@ -14,7 +14,7 @@ import type {
 import type { Member, OneRoundCommit } from '../../../../../../core/transactions/one-round/state.js';
 import { decisionByVotes, voteIn, type Vote } from '../../../../../../core/transactions/votes.js';
 import { execute, hasIntent, hasVotedFor } from './partitions.js';
-import { cached, COMMIT, partOf, shared, union, type Part, type World } from './world.js';
+import { cached, COMMIT, partOf, shared, table, union, type Part, type World } from './world.js';
 
 type Votes = ReadonlyMap<GroupId, Vote | undefined>;
 
@@ -46,7 +46,7 @@ export function decisionsIn(world: World, own: Part, member: Member): readonly D
   return counted.get(name) as readonly Decision[];
 }
 
-const counted = new Map<string, readonly Decision[]>();
+const counted = table<string, readonly Decision[]>();
 
 function countAll(member: Member, own: Part, others: readonly Part[]): readonly Decision[] {
   let choices: readonly Votes[] = [new Map([[own.group, own.placed?.vote]])];

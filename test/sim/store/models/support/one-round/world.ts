@@ -4,6 +4,7 @@ import type { Timestamp } from '../../../../../../core/clock/hybrid-clock.js';
 import type { GroupId } from '../../../../../../core/machine/units.js';
 import type { Outcome } from '../../../../../../core/operations/command.js';
 import type {
+  MemberDecision,
   TransactionId,
   TransactionOperation,
 } from '../../../../../../core/operations/transaction-command.js';
@@ -56,14 +57,42 @@ export const timeIn = (group: number) => ({ node: group, wall: 1_000 * group, co
 
 export const partOf = ({ parts }: World, group: GroupId) => parts[group - 1] as Part;
 
-/** Returns a function that gives one object, with an `id` of its own, for all equal values. */
-export function interning<Value extends object>(): (value: Value) => Value & { readonly id: number } {
-  const known = new Map<string, Value & { readonly id: number }>();
+const tables: Map<unknown, unknown>[] = [];
+
+/** A cache that lasts until `clearTables`. */
+export function table<Key, Value>(): Map<Key, Value> {
+  const made = new Map<Key, Value>();
+  tables.push(made);
+  return made;
+}
+
+/** Frees the memory of all explorations so far. Their models cannot be used again. */
+export function clearTables(): void {
+  for (const each of tables) each.clear();
+}
+
+/**
+ * Returns a function that gives one object, with an `id` of its own, for all values that behave alike.
+ *
+ * @param essenceOf leaves out what cannot affect a later step or a property.
+ */
+export function interning<Value extends object>(
+  essenceOf: (value: Value) => unknown,
+): (value: Value) => Value & { readonly id: number } {
+  const known = table<string, Value & { readonly id: number }>();
   return (value) => {
-    const text = JSON.stringify({ ...value, id: undefined });
+    const text = JSON.stringify(essenceOf(value), withoutOrder);
     if (!known.has(text)) known.set(text, { ...value, id: known.size });
     return known.get(text) as Value & { readonly id: number };
   };
+}
+
+/** The order of a list of decisions means nothing, nor does which members share an item. */
+function withoutOrder(field: string, value: unknown): unknown {
+  if (field !== 'decisions' || value === undefined) return value;
+  return (value as readonly MemberDecision[])
+    .flatMap(({ members, ...rest }) => members.map((number) => ({ number, ...rest })))
+    .sort((a, b) => a.number - b.number);
 }
 
 /** Caches a pure function by the identity of its arguments. */
@@ -80,13 +109,21 @@ export function cached<First extends object, Second, Result>(
 }
 
 const texts = new WeakMap<object, string>();
-const values = new Map<string, object>();
+const values = table<string, object>();
 
 /** One object for all equal requests, votes or answers. */
 export function shared<Value extends object>(value: Value): Value {
   const text = textOf(value);
   if (!values.has(text)) values.set(text, value);
   return values.get(text) as Value;
+}
+
+const numbers = table<object, number>();
+
+/** A number that identifies a `shared` value. */
+export function numberOf(value: object): number {
+  if (!numbers.has(value)) numbers.set(value, numbers.size);
+  return numbers.get(value) as number;
 }
 
 export function textOf(value: object): string {
