@@ -54,7 +54,10 @@ describe('a script that reads and writes its keys', () => {
 
   it.each([
     ['one key', `let x = get "${A}" if to_int(x) < 15 then throw "low" end set "${A}" "paid"`],
-    ['two keys', `let x = get "${A}" if to_int(x) < 15 then throw "low" end set "${A}" "paid" set "${B}" "paid"`],
+    [
+      'two keys',
+      `let x = get "${A}" if to_int(x) < 15 then throw "low" end set "${A}" "paid" set "${B}" "paid"`,
+    ],
   ])('shows no error that rests on a wrong guess of %s', (_, source) => {
     const { driver, cluster, node, values } = start();
     writeUnseen(driver, node, A, '20');
@@ -96,7 +99,11 @@ describe('scripts of one node on the same key', () => {
   ])('take turns %s, and none reads or meets a conflict', (_, request, sum) => {
     const { driver, cluster, node, counting, reads, values } = start();
 
-    const answers = askTogether(driver, node, Array.from({ length: 20 }, () => request));
+    const answers = askTogether(
+      driver,
+      node,
+      Array.from({ length: 20 }, () => request),
+    );
     cluster.pass(20, counting);
 
     expect([new Set(codesOf(answers)), reads(), values(A)]).toEqual([new Set([SET]), 0, [sum]]);
@@ -120,7 +127,11 @@ describe('scripts of one node on the same key', () => {
     const isRead = ({ message }: InFlight) => message.type === 'Forward' && message.operation.type === 'Get';
     const reads: InFlight[] = [];
 
-    askTogether(driver, node, Array.from({ length: 6 }, () => once));
+    askTogether(
+      driver,
+      node,
+      Array.from({ length: 6 }, () => once),
+    );
     cluster.settle((one) => !isRead(one) || reads.push(one) === 0);
 
     expect(reads).toHaveLength(5);
@@ -129,7 +140,11 @@ describe('scripts of one node on the same key', () => {
   it('hold up no script on their other keys while they wait, and end after the request timeout', () => {
     const { driver, cluster, node } = start({ requestTimeoutMs: 400 });
 
-    const answers = askTogether(driver, node, [setAll('1', A, C), setAll('2', A, B), setAll('3', B, keyOf(4))]);
+    const answers = askTogether(driver, node, [
+      setAll('1', A, C),
+      setAll('2', A, B),
+      setAll('3', B, keyOf(4)),
+    ]);
     cluster.pass(50, withoutAppendsOf(3));
     const early = codesOf(answers);
     cluster.pass(400, withoutAppendsOf(3));
@@ -143,7 +158,11 @@ describe('scripts of one node on the same key', () => {
     const { transaction } = script(`set "${A}" @v set "${B}" "1"`) as { transaction: object };
     const large = { transaction: { ...transaction, parameters } } as never;
 
-    const answers = askTogether(driver, node, Array.from({ length: 12 }, () => large));
+    const answers = askTogether(
+      driver,
+      node,
+      Array.from({ length: 12 }, () => large),
+    );
     cluster.pass(100);
 
     expect(new Set(codesOf(answers))).toEqual(new Set([SET, ScriptCode.mustRetry]));

@@ -18,11 +18,16 @@ import {
 } from './together.js';
 
 const pair = (number: number) => [keyOf(1, number), keyOf(2, number)] as const;
-const pairs = (count: number, from = 0) => Array.from({ length: count }, (_, i) => setAll('new', ...pair(from + i)));
+const pairs = (count: number, from = 0) =>
+  Array.from({ length: count }, (_, i) => setAll('new', ...pair(from + i)));
 const { set: SET } = ScriptCode;
 const commit = (id: Timestamp, anchorKey?: string) =>
   ({
-    transaction: { type: 'CommitTransaction', handle: { id, coordinatorKey: 'k' }, ...(anchorKey && { anchorKey }) },
+    transaction: {
+      type: 'CommitTransaction',
+      handle: { id, coordinatorKey: 'k' },
+      ...(anchorKey && { anchorKey }),
+    },
   }) as const;
 
 /** A session that has read and written these keys. */
@@ -138,7 +143,11 @@ describe('a conflict', () => {
     const ids = [0, 1].map((number) => openSession(driver, 1, pair(number), { locking: 'optimistic' }));
     driver.plain(1, set(keyOf(2, 0), 'other'));
 
-    const answers = askTogether(driver, 1, ids.map((id) => commit(id)));
+    const answers = askTogether(
+      driver,
+      1,
+      ids.map((id) => commit(id)),
+    );
     driver.cluster.pass(100);
 
     expect(answers()).toMatchObject([
@@ -152,7 +161,11 @@ describe('a conflict', () => {
     const driver = new Driver(1);
     const ids = [0, 0, 1].map((number) => openSession(driver, 1, pair(number), { locking: 'optimistic' }));
 
-    const answers = askTogether(driver, 1, ids.map((id) => commit(id)));
+    const answers = askTogether(
+      driver,
+      1,
+      ids.map((id) => commit(id)),
+    );
     driver.cluster.pass(300);
 
     expect(codesOf(answers)).toEqual([SessionCode.committed, SessionCode.aborted, SessionCode.committed]);
@@ -166,7 +179,11 @@ describe('a session that is a member', () => {
     const locks = () => groupOf(driver.cluster.node(1).state, 1).keyValues?.locks?.persistent?.size;
     const before = locks();
 
-    const answers = askTogether(driver, 1, ids.map((id) => commit(id)));
+    const answers = askTogether(
+      driver,
+      1,
+      ids.map((id) => commit(id)),
+    );
     driver.cluster.complete(1);
 
     expect([before, codesOf(answers), sizesIn(driver, 1), locks()]).toEqual([
@@ -198,13 +215,20 @@ describe('a session that is a member', () => {
     const driver = new Driver(1, { intentGraceMs: 300 });
     const ids = [0, 1].map((number) => openSession(driver, 1, pair(number), { locking: 'optimistic' }));
     driver.plain(1, set(keyOf(2, 1), 'other'));
-    const told = askTogether(driver, 1, ids.map((id) => commit(id)));
+    const told = askTogether(
+      driver,
+      1,
+      ids.map((id) => commit(id)),
+    );
     driver.cluster.pass(100);
     const [first, second] = told() as SessionAnswer[];
 
     driver.cluster.restart(1);
     driver.cluster.pass(3_000);
-    const again = askTogether(driver, 1, [commit(ids[0]!, first?.anchorKey), commit(ids[1]!, second?.anchorKey)]);
+    const again = askTogether(driver, 1, [
+      commit(ids[0]!, first?.anchorKey),
+      commit(ids[1]!, second?.anchorKey),
+    ]);
     driver.cluster.pass(100);
 
     expect(again()).toMatchObject([

@@ -1,6 +1,7 @@
 /** Calls that reach a node of a `Driver` in one turn, and what they leave in the logs. */
 
-import { partitionOfKey, type NodeRequest, type Operation } from '../../../core/index.js';
+import type { NodeRequest, Operation } from '../../../core/index.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { utf8Bytes } from '../../../core/data/utf8.js';
 import type { TransactionAnswer } from '../../../core/transactions/calls.js';
 import type { Driver } from './driver.js';
@@ -14,21 +15,28 @@ export function keyOf(group: number, number = 0): string {
 }
 
 export function script(source: string): NodeRequest {
-  return { transaction: { type: 'RunScript', script: utf8Bytes(source), parameters: [], priority: 'normal' } };
+  return {
+    transaction: { type: 'RunScript', script: utf8Bytes(source), parameters: [], priority: 'normal' },
+  };
 }
 
-export const setAll = (text: string, ...keys: string[]) => script(keys.map((key) => `set "${key}" "${text}"`).join(' '));
+export const setAll = (text: string, ...keys: string[]) =>
+  script(keys.map((key) => `set "${key}" "${text}"`).join(' '));
 
 let token = 2_000_000;
 
 /** Returns a function that gives the answers so far. */
 export function askTogether({ cluster }: Driver, node: number, requests: readonly NodeRequest[]) {
-  const events = requests.map((request) => ({ type: 'RequestReceived', token: (token += 1), request }) as const);
+  const events = requests.map(
+    (request) => ({ type: 'RequestReceived', token: (token += 1), request }) as const,
+  );
   cluster.turn(node, ...events);
-  return (): (TransactionAnswer | undefined)[] => events.map((event) => cluster.node(node).said.get(event.token));
+  return (): (TransactionAnswer | undefined)[] =>
+    events.map((event) => cluster.node(node).said.get(event.token));
 }
 
-export const codesOf = (answers: () => (TransactionAnswer | undefined)[]) => answers().map((one) => one?.code);
+export const codesOf = (answers: () => (TransactionAnswer | undefined)[]) =>
+  answers().map((one) => one?.code);
 
 export function operationsIn({ cluster }: Driver, group: number): readonly Operation[] {
   return commandsAfter(cluster.leader(group), 0, group).flatMap(operationsOf);
@@ -36,7 +44,9 @@ export function operationsIn({ cluster }: Driver, group: number): readonly Opera
 
 /** The number of members of each `Prepare` in the log. */
 export function sizesIn(driver: Driver, group: number): readonly number[] {
-  return operationsIn(driver, group).flatMap((one) => (one.type === 'Prepare' ? (one.members?.length ?? 1) : []));
+  return operationsIn(driver, group).flatMap((one) =>
+    one.type === 'Prepare' ? (one.members?.length ?? 1) : [],
+  );
 }
 
 export function transactionsIn({ cluster }: Driver, group: number) {
@@ -47,4 +57,4 @@ export function transactionsIn({ cluster }: Driver, group: number) {
 export const withoutAppendsOf =
   (group: number) =>
   ({ message }: InFlight): boolean =>
-    !('group' in message && message.group === group && message.type.startsWith('Append'));
+    !(message.type === 'Group' && message.group === group && message.message.type === 'Append');

@@ -27,6 +27,7 @@ import { MEMORY_BY_TEST } from './bugs/memory.js';
 import { APPEND_QUORUM } from './bugs/append-quorum.js';
 import { HEALTH } from './bugs/health.js';
 import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
+import { SHARING_BY_TEST } from './bugs/sharing.js';
 import { LEAN_SEEDS } from './bugs/lean-seeds.js';
 import { OUTPUTS } from './bugs/outputs.js';
 import { OVERLOAD } from './bugs/overload.js';
@@ -69,6 +70,7 @@ const ALL = [
     MACHINE_CHECKS,
     MEMORY_BY_TEST,
     ONE_ROUND_BY_TEST,
+    SHARING_BY_TEST,
     LEAN_SEEDS,
     OUTPUTS,
     OVERLOAD,

@@ -41,6 +41,7 @@ import { RUNTIME } from './bugs/runtime.js';
 import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
 import { ONE_ROUND } from './bugs/one-round.js';
+import { SHARING_OF_COMMITS } from './bugs/sharing.js';
 import { EXPIRY } from './bugs/expiry.js';
 import { RESTORED_COUNTERS } from './bugs/restored-counters.js';
 import { SETTLING } from './bugs/settling.js';
@@ -107,6 +108,7 @@ export const BUGS: readonly Bug[] = [
   ...TRANSACTION_BUGS,
   ...SHORT_COMMITS,
   ...ONE_ROUND,
+  ...SHARING_OF_COMMITS,
   ...SETTLING,
   ...EXPIRY,
   ...YIELDING,

@@ -21,7 +21,7 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-ids-forgotten',
     'the retry table does not find the operation ids of joined writes',
-    edit('core/partition/partition.ts', 'named.length === 0 ? record : { ...record, named }', 'record'),
+    edit('core/partition/partition.ts', 'named?.length ? { ...record, named } : record', 'record'),
   ),
   bug(
     'joined-repetition-executed',
@@ -122,7 +122,11 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-linger-unbounded',
     'writes linger until the expected ones have come, however long that takes',
-    edit(JOINING, 'monotonicMs(turn.now.monotonic + lingerMs)', 'monotonicMs(lingerMs + 2 ** 40)'),
+    edit(
+      'core/actors/gathering.ts',
+      'monotonicMs(now.monotonic + lingerMs)',
+      'monotonicMs(lingerMs + 2 ** 40)',
+    ),
   ),
   bug(
     'joined-across-partitions',
@@ -231,15 +235,15 @@ export const JOINED_WRITES: readonly Bug[] = [
   ofScripts(
     'sessionless-waits-for-ever',
     'two commits wait for the write intents of each other without a bound',
-    edit(COMMIT, 'return attempt < (isOlder', 'return 0 < (isOlder'),
+    edit('core/transactions/retries.ts', 'return attempt < (isOlder', 'return 0 < (isOlder'),
   ),
   ofScripts(
     'sessionless-blocked-locks',
     'a script that only sets keys takes locks after a write intent, and aborts the others that wait',
     edit(
       SESSIONLESS,
-      'run.round < turn.limits.blockedScriptRuns',
-      'run.round > turn.limits.blockedScriptRuns',
+      'run.refusals < turn.limits.blockedScriptRuns',
+      'run.refusals > turn.limits.blockedScriptRuns',
     ),
   ),
 ];

@@ -5,6 +5,7 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 const bug = bugsOf('transactions');
 
 const COMMIT = 'core/transactions/commit.ts';
+const COORDINATOR = 'core/transactions/one-round/commit.ts';
 const VOTES = 'core/transactions/votes.ts';
 const PARTITION = 'core/partition/transactions/two-phase-commit.ts';
 const RESOLVER = 'core/actors/intent-resolver/resolver.ts';
@@ -15,7 +16,11 @@ const OF_VOTES: readonly Bug[] = [
   bug(
     'vote-own-time',
     'a resolver commits at its own prepare time',
-    edit(VOTES, 'compareTimestamps(answer.at, votes.at) > 0', 'false'),
+    edit(
+      'core/actors/intent-resolver/counting.ts',
+      'addDecision(decisions, member.number, decision);',
+      "addDecision(decisions, member.number, decision.type === 'Commit' ? { ...decision, at: record.at } : decision);",
+    ),
   ),
   bug(
     'vote-missing-aborts',
@@ -45,7 +50,7 @@ const OF_VOTES: readonly Bug[] = [
     'a probe aborts a prepared participant',
     edit(
       PARTITION,
-      'if (record?.oneRound === true) return { contents, outcome: decisionOutcome(record) };\n  if (operation.show',
+      'if (isVote(record)) return { contents, outcome: decisionOutcome(record) };\n  if (operation.show',
       'if (operation.show',
     ),
   ),
@@ -58,8 +63,8 @@ export const ONE_ROUND: readonly Bug[] = [
     'a one-round prepare is not refused for its age',
     edit(
       PARTITION,
-      'isTooOld(moment, since)) return { contents, ...tooOld(moment) };\n  if (record !== undefined && writes',
-      'isTooOld(moment, since) && operation.oneRound !== true) return { contents, ...tooOld(moment) };\n  if (record !== undefined && writes',
+      'isTooOld(moment, since)) return { contents, ...tooOld(moment) };\n  if (operation.members',
+      'isTooOld(moment, since) && operation.oneRound !== true) return { contents, ...tooOld(moment) };\n  if (operation.members',
     ),
   ),
   bug(
@@ -79,19 +84,15 @@ export const ONE_ROUND: readonly Bug[] = [
   bug(
     'vote-settled-once',
     'the settling of a one-round commit counts as done if it fails',
-    edit(
-      COMMIT,
-      'if (outcome?.code === TransactionCode.done) return jobDone(turn, job);',
-      "if (outcome?.code === TransactionCode.done || (turn.commit.oneRound === true && turn.commit.decision?.type === 'Commit')) return jobDone(turn, job);",
-    ),
+    edit(COORDINATOR, 'if (outcome?.code === TransactionCode.done)', 'if (true)'),
   ),
   bug(
     'settled-vote-refuses',
     'a coordinator takes a participant that has already committed for one that refuses',
     edit(
-      COMMIT,
-      ' || code === TransactionCode.committed;\n  if (hasVoted',
-      ';\n  if (code === TransactionCode.committed) return abortByVotes(turn);\n  if (hasVoted',
+      COORDINATOR,
+      'const vote = voteIn(outcome);',
+      "const vote = voteIn(outcome?.code === TransactionCode.committed ? { family: 'transaction', code: TransactionCode.aborted } : outcome);",
     ),
   ),
   bugsOf('replication')(
@@ -111,7 +112,11 @@ export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'refusal-aborts',
       'a coordinator reports an abort without a probe',
-      edit(COMMIT, 'if (commit.oneRound === true) commit.refusal', 'if (false) commit.refusal'),
+      edit(
+        COORDINATOR,
+        '|| outcome?.decisions !== undefined;',
+        '|| outcome?.code === TransactionCode.aborted;',
+      ),
     ),
     bug(
       'probe-leaves-nothing',
@@ -140,12 +145,16 @@ export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'one-vote-commits',
       'a resolver commits with one of two missing votes',
-      edit(VOTES, 'missing.length > 0', 'false'),
+      edit(
+        VOTES,
+        'isComplete && latest !== undefined',
+        'latest !== undefined && (isComplete || groups.filter((group) => voteOf(group)).length > 1)',
+      ),
     ),
     bug(
       'forgotten-vote-aborts',
       'a coordinator takes a participant that has forgotten the commit for one that refuses',
-      edit(COMMIT, "return isUnrecorded && jobs[job]?.found === 'too old';", 'return false;'),
+      edit(COORDINATOR, "return request === 'LateProbe' &&", 'return false &&'),
     ),
   ],
   'test/core/node/lost-records.test.ts': [
@@ -157,19 +166,19 @@ export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'removed-voter-unknown',
       'a commit is unknown if a merge has removed a participant',
-      edit(COMMIT, 'if (outcome?.code === TransactionCode.doesNotExist) return true;', ''),
+      edit(COORDINATOR, 'if (outcome?.code === TransactionCode.doesNotExist) return true;', ''),
     ),
     bug(
       'abort-says-unknown',
       'the reason of an abort says that its outcome is not known',
-      edit(COMMIT, 'reason: withoutOutcome(reason)', 'reason'),
+      edit('core/transactions/refusals.ts', 'reason: withoutOutcome(reason)', 'reason'),
     ),
   ],
   'test/core/partition/one-round.test.ts': [
     bug(
       'promise-forgotten',
       'a new key gets another revision than the client was told',
-      edit(PARTITION, 'promised: vote?.revisions', 'promised: undefined'),
+      edit(PARTITION, 'promised = vote?.revisions', 'promised = undefined'),
     ),
   ],
   'test/core/recovery/rules.test.ts': [
@@ -198,7 +207,11 @@ export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'rider-blocks-others',
       'a blocked commit waits for the rider of another node',
-      edit(RESOLVER, 'isUrgent ?', 'isAwaited ?'),
+      edit(
+        RESOLVER,
+        "item !== undefined && space === 'persistent' &&",
+        "item !== undefined && isAwaited && space === 'persistent' &&",
+      ),
     ),
     bug(
       'rider-stays',
@@ -220,7 +233,7 @@ export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'younger-holds-on',
       'two commits that block each other both wait',
-      edit(COMMIT, 'givesWay && !isOlder', 'false'),
+      edit('core/transactions/retries.ts', 'givesWay && !isOlder', 'false'),
     ),
     bug(
       'locked-script-fails',

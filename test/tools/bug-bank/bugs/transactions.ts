@@ -150,18 +150,14 @@ const MISTAKES: readonly Bug[] = [
     'a commit at once does not look for the intents of others on what it writes',
     edit(
       TRANSACTIONS,
-      '  }\n  const conflict = conflictOf(contents, transaction, writes) ?? conflictWith(contents, transaction, reads);',
-      '  }\n  const conflict = conflictWith(contents, transaction, reads);',
+      '  }\n  const conflict = conflictOfCommit(contents, transaction, writes, reads);',
+      '  }\n  const conflict = conflictOfCommit(contents, transaction, [], reads);',
     ),
   ),
   bug(
     'commit-time-per-partition',
     'each partition gives its versions a time of its own',
-    edit(
-      TRANSACTIONS,
-      '  const { at } = decision;\n  const { preparedAt: unchangedSince, writes, leasesFrom } = prepared;',
-      '  const { preparedAt: unchangedSince, writes, leasesFrom } = prepared;\n  const at = unchangedSince;',
-    ),
+    edit(TRANSACTIONS, 'writes.map(() => decision.at)', 'writes.map(() => prepared.preparedAt)'),
   ),
   bug(
     'commit-time-of-the-first',
@@ -343,7 +339,7 @@ const ASKED_ANEW = bug(
     '  const once = isFinal && operation === undefined ?',
   ),
   edit(
-    'core/actors/intent-resolver/resolver.ts',
+    'core/actors/intent-resolver/state.ts',
     '  return { requestId: `${OWN_REQUEST_ID_PREFIX}${name}` as RequestId };',
     '  return {};',
   ),
