@@ -2,22 +2,28 @@
 
 import { execFileSync, spawnSync } from 'node:child_process';
 
+import { openClientBanks } from './client-banks.js';
+import { openEtcdBanks } from './etcd-bank.js';
 import { openEtcdWire } from './etcd-wire.js';
 import { openGrpcWire } from './grpc-wire.js';
-import { offerLoad, type Offer } from './offered-load.js';
+import { offerLoad, type Answers, type Offer } from './offered-load.js';
 import type { Wire } from './service-task.js';
 import { percentile, type Section } from './table.js';
 import { startThreeEtcds, startThreeProcesses, type ThreeProcesses } from './three-processes.js';
+import { checkSum, offerTransfers, openAccounts, type Banks, type TransferOffer } from './transfers.js';
 
 /** Checkpoints and collections cost more in a store that has been in use. */
 const FIRST_PUTS = 300_000;
 const ROUNDS = 2;
 /** The p99 of one steady window varies threefold, so each figure has seven, which is over 100 seconds. */
 const STEADY_ROUNDS = 7;
+const WARM_UP_SECONDS = 2;
 const SECOND_PORT = 23_100;
 
+type AnyOffer = Offer | TransferOffer;
+
 /** A steady window is long enough for checkpoints and full collections. */
-const OFFERS: readonly Offer[] = [
+const OFFERS: readonly AnyOffer[] = [
   { work: 'put', perSecond: 200, seconds: 15 },
   { work: 'put', perSecond: 1_500, seconds: 15 },
   { work: 'put', outstanding: 1, seconds: 3 },
@@ -27,6 +33,13 @@ const OFFERS: readonly Offer[] = [
   { work: 'get', outstanding: 256, seconds: 3 },
   { work: 'transaction', outstanding: 64, seconds: 10 },
   { work: 'transaction', outstanding: 1, seconds: 3 },
+  { work: 'transfer', keys: 10_000, outstanding: 64, seconds: 5 },
+  { work: 'transfer', keys: 16, outstanding: 64, seconds: 5 },
+];
+
+const TRANSFER_NOTES: readonly string[] = [
+  'Transfers reach Wavetank through its TypeScript client, over HTTP. Only committed ones count, and the sum of the balances was unchanged.',
+  'After a conflict, a transfer in etcd is retried without limit, and a session up to ten times. A script that is aborted has failed.',
 ];
 
 interface System {
@@ -35,9 +48,19 @@ interface System {
   readonly wire: Wire;
 }
 
+/** What one row measures. */
+interface Contestant {
+  readonly name: string;
+  readonly cluster: ThreeProcesses;
+  readonly load: (seconds: number) => Promise<Answers>;
+}
+
 interface Total {
   readonly windows: (readonly number[])[];
   failed: number;
+  late: number;
+  /** With the wait for the last answers of each window. */
+  busySeconds: number;
   serverSeconds: number;
   loadSeconds: number;
 }
@@ -52,9 +75,9 @@ interface Contest {
 /** By the name of the system; undefined for one that is not installed. */
 type Starts = Readonly<Record<string, () => Promise<ThreeProcesses | undefined>>>;
 
-/** @param names the loads to measure; all by default. */
+/** @param names the loads to measure, each a row or a kind of work; all by default. */
 export async function benchEtcd(names?: readonly string[]): Promise<Section> {
-  const offers = names?.map(offerNamed) ?? OFFERS;
+  const offers = names?.flatMap(offersNamed) ?? OFFERS;
   const clusters = await contest(offers, {
     etcd: () => startThreeEtcds(),
     'Wavetank, leaders spread': () => startThreeProcesses(),
@@ -79,24 +102,27 @@ export async function benchEtcd(names?: readonly string[]): Promise<Section> {
     notes: [
       'Each row has all requests of its windows. At a fixed rate they arrive at random, and a latency counts from when a request was due.',
       'etcd gets unary calls, which are all that it has for these. Wavetank gets its batch streams.',
+      ...(offers.some(({ work }) => work === 'transfer') ? TRANSFER_NOTES : []),
       ...clusters.notes,
       ...alone.notes,
     ],
   };
 }
 
-function nameOf({ work, perSecond, outstanding }: Offer): string {
+function nameOf(offer: AnyOffer): string {
+  if (offer.work === 'transfer') return `transfer on ${offer.keys} keys, ${offer.outstanding} outstanding`;
+  const { work, perSecond, outstanding } = offer;
   return `${work}, ${perSecond === undefined ? `${outstanding} outstanding` : `${perSecond} a second`}`;
 }
 
-function offerNamed(name: string): Offer {
-  const offer = OFFERS.find((each) => nameOf(each) === name);
-  if (offer !== undefined) return offer;
+function offersNamed(name: string): readonly AnyOffer[] {
+  const offers = OFFERS.filter((offer) => nameOf(offer) === name || offer.work === name);
+  if (offers.length > 0) return offers;
   throw new Error(`there is no row "${name}"; the rows are "${OFFERS.map(nameOf).join('", "')}"`);
 }
 
 /** One node of each system has a core to itself, and the load has the others. */
-async function contestAlone(offers: readonly Offer[]): Promise<Contest> {
+async function contestAlone(offers: readonly AnyOffer[]): Promise<Contest> {
   if (offers.length === 0) return { rows: [], notes: [] };
   const [aloneOn, ...others] = allowedCores();
   if (aloneOn === undefined || others.length === 0)
@@ -127,7 +153,7 @@ function runOn(cores: readonly number[]): void {
   execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', cores.join(), `${process.pid}`]);
 }
 
-async function contest(offers: readonly Offer[], starts: Starts): Promise<Contest> {
+async function contest(offers: readonly AnyOffer[], starts: Starts): Promise<Contest> {
   const clusters: ThreeProcesses[] = [];
   const systems: System[] = [];
   const notes: string[] = [];
@@ -139,7 +165,7 @@ async function contest(offers: readonly Offer[], starts: Starts): Promise<Contes
         continue;
       }
       clusters.push(cluster);
-      const wire = await (name.startsWith('etcd')
+      const wire = await (isEtcd(name)
         ? openEtcdWire(cluster.ports)
         : openGrpcWire(cluster.ports, { isRouted: true }));
       systems.push({ name, cluster, wire });
@@ -152,7 +178,12 @@ async function contest(offers: readonly Offer[], starts: Starts): Promise<Contes
       );
     }
     const rows: Row[] = [];
-    for (const offer of offers) rows.push(...(await compare(systems, offer)));
+    for (const offer of offers)
+      rows.push(
+        ...(await (offer.work === 'transfer'
+          ? compareTransfers(systems, offer)
+          : compareWires(systems, offer))),
+      );
     return { rows, notes };
   } finally {
     for (const { wire } of systems) wire.close();
@@ -160,41 +191,91 @@ async function contest(offers: readonly Offer[], starts: Starts): Promise<Contes
   }
 }
 
-function isSteady({ perSecond }: Offer): boolean {
-  return perSecond !== undefined;
+function isEtcd(name: string): boolean {
+  return name.startsWith('etcd');
 }
 
-async function compare(systems: readonly System[], offer: Offer): Promise<readonly Row[]> {
-  const totals = new Map<System, Total>();
-  for (const system of systems) {
-    totals.set(system, { windows: [], failed: 0, serverSeconds: 0, loadSeconds: 0 });
-    await offerLoad(system.wire, { ...offer, seconds: 2 });
+function isSteady(offer: AnyOffer): boolean {
+  return 'perSecond' in offer;
+}
+
+function compareWires(systems: readonly System[], offer: Offer): Promise<readonly Row[]> {
+  const contestants = systems.map(({ name, cluster, wire }): Contestant => ({
+    name,
+    cluster,
+    load: (seconds) => offerLoad(wire, { ...offer, seconds }),
+  }));
+  return compare(contestants, offer);
+}
+
+/** Each way to transfer has accounts of its own, so that a wrong sum shows which way is at fault. */
+async function compareTransfers(systems: readonly System[], offer: TransferOffer): Promise<readonly Row[]> {
+  const opened: Banks[] = [];
+  const contestants: (Contestant & { readonly check: () => Promise<void> })[] = [];
+  try {
+    for (const { name: system, cluster } of systems) {
+      const banks = isEtcd(system) ? await openEtcdBanks(cluster.ports) : openClientBanks(cluster.ports);
+      opened.push(banks);
+      for (const [way, bank] of Object.entries(banks.byWay)) {
+        const name = `${system}, ${way}`;
+        const accounts = await openAccounts(bank, `account-${contestants.length}`, offer.keys);
+        contestants.push({
+          name,
+          cluster,
+          load: (seconds) => offerTransfers(bank, accounts, { ...offer, seconds }),
+          check: () => checkSum(bank, accounts, name),
+        });
+      }
+    }
+    const rows = await compare(contestants, offer);
+    for (const { check } of contestants) await check();
+    return rows;
+  } finally {
+    for (const banks of opened) await banks.close();
   }
+}
+
+async function compare(contestants: readonly Contestant[], offer: AnyOffer): Promise<readonly Row[]> {
+  const totals = new Map<Contestant, Total>();
+  for (const contestant of contestants) {
+    totals.set(contestant, {
+      windows: [],
+      failed: 0,
+      late: 0,
+      busySeconds: 0,
+      serverSeconds: 0,
+      loadSeconds: 0,
+    });
+    await contestant.load(WARM_UP_SECONDS);
+  }
+  const { seconds: windowSeconds = 0 } = offer;
   const rounds = isSteady(offer) ? STEADY_ROUNDS : ROUNDS;
   for (let round = 0; round < rounds; round += 1) {
-    for (const [{ cluster, wire }, total] of round % 2 === 0 ? totals : [...totals].reverse()) {
-      const [servers, own] = [await cluster.cpuSeconds(), process.cpuUsage()];
-      const { latenciesMs, failed } = await offerLoad(wire, offer);
+    for (const [{ cluster, load }, total] of round % 2 === 0 ? totals : [...totals].reverse()) {
+      const [servers, own, begunAt] = [await cluster.cpuSeconds(), process.cpuUsage(), performance.now()];
+      const { latenciesMs, failed, late = 0 } = await load(windowSeconds);
       const { user, system } = process.cpuUsage(own);
       total.windows.push(latenciesMs);
       total.failed += failed;
+      total.late += late;
+      total.busySeconds += (performance.now() - begunAt) / 1_000;
       total.serverSeconds += (await cluster.cpuSeconds()) - servers;
       total.loadSeconds += (user + system) / 1e6;
     }
   }
-  const seconds = rounds * (offer.seconds ?? 0);
-  return [...totals].map(([{ name }, { windows, failed, serverSeconds, loadSeconds }]) => {
+  const seconds = rounds * windowSeconds;
+  return [...totals].map(([{ name }, { windows, failed, late, busySeconds, serverSeconds, loadSeconds }]) => {
     const sorted = Float64Array.from(windows.flat()).sort();
     return [
       nameOf(offer),
       name,
       seconds,
-      Math.round(sorted.length / seconds),
+      Math.round((sorted.length - late) / seconds),
       percentile(sorted, 50).toFixed(1),
       Math.round(percentile(sorted, 99)),
       Math.round(percentile(sorted, 100)),
-      (serverSeconds / seconds).toFixed(2),
-      (loadSeconds / seconds).toFixed(2),
+      (serverSeconds / busySeconds).toFixed(2),
+      (loadSeconds / busySeconds).toFixed(2),
       failed,
     ];
   });

@@ -22,9 +22,7 @@ const RANGE_ANSWER = root.lookupType('RangeAnswer');
 const STATUS_ANSWER = root.lookupType('StatusAnswer');
 
 export async function openEtcdWire(ports: readonly number[]): Promise<Wire> {
-  const nodes = ports.map(openUnaryCalls);
-  const leader = nodes[(await Promise.all(nodes.map(leads))).indexOf(true)];
-  if (leader === undefined) throw new Error('no node of etcd says that it leads');
+  const leader = await openEtcdLeader(ports);
   return {
     ask(_, question, answered) {
       if (question.type === 'script' && question.script === SET_TWO_KEYS) {
@@ -43,10 +41,16 @@ export async function openEtcdWire(ports: readonly number[]): Promise<Wire> {
         answered(answer !== undefined && Number(RANGE_ANSWER.decode(answer)['count']) === 1),
       );
     },
-    close() {
-      for (const node of nodes) node.close();
-    },
+    close: () => leader.close(),
   };
+}
+
+export async function openEtcdLeader(ports: readonly number[]): Promise<UnaryCalls> {
+  const nodes = ports.map(openUnaryCalls);
+  const leader = nodes[(await Promise.all(nodes.map(leads))).indexOf(true)];
+  for (const node of nodes) if (node !== leader) node.close();
+  if (leader === undefined) throw new Error('no node of etcd says that it leads');
+  return leader;
 }
 
 function leads(node: UnaryCalls): Promise<boolean> {

@@ -9,7 +9,7 @@
  *     npm run bench -- --json          one JSON object
  *     npm run bench -- counts          also takes --row "put (64)" (repeatable), --seconds 3, --warm-up 2, --port 23070,
  *                                      --flags "FLAGS OF THE NODES" and --checkout FOLDER, to measure another built checkout
- *     npm run bench -- etcd            also takes --row "put, 1500 a second" (repeatable)
+ *     npm run bench -- etcd            also takes --row "put, 1500 a second" (repeatable), or --row transfer for all rows of one work
  *     npm run bench -- ageing          and retention: ageing-options.ts has their flags; they also take --checkout
  *     npm run bench -- instructions    also takes --row "put (15)" (repeatable), --functions 40 and --port; needs valgrind
  *     npm run bench -- workflows       also takes --row "100 in sequence" (repeatable), --port and --checkout; Linux only

@@ -18,6 +18,8 @@ export interface Offer {
 export interface Answers {
   readonly latenciesMs: readonly number[];
   readonly failed: number;
+  /** How many of the latencies do not count for the rate, because their requests ended after the window. */
+  readonly late?: number;
 }
 
 const KEYS = Array.from({ length: 10_000 }, (_, i) => `bench-${String(i).padStart(10, '0')}`);
