@@ -16,7 +16,8 @@ export interface ClientOptions extends CommonOptions {
   readonly adminApiKey?: string | undefined;
   /**
    * Whether an operation goes straight to the leader of its partition, once the client has learned that leader. The leader must
-   * be in `endpoints`, under the same URL that it advertises. Default true.
+   * be in `endpoints`, under the same URL that it advertises. With false, the scripts of different clients do not meet on one node
+   * either. Default true.
    */
   readonly routed?: boolean;
 }

@@ -23,7 +23,8 @@ export type { ApplicationClient, WavetankClient } from './client-types.js';
  * Creates a client of a cluster. It connects at the first operation.
  *
  * An operation goes to the leader of its partition, if that is known and among the endpoints. Otherwise it goes to the node
- * that answered last, and then to the next one. Any node forwards an operation to the leader.
+ * that answered last, and then to the next one. Any node forwards an operation to the leader. Scripts that write go to the
+ * leader of the first partition, where those of all clients can share a commit.
  *
  * @example
  * ```ts

@@ -1,14 +1,15 @@
 /**
  * Sends requests over HTTP to any of several nodes. An operation goes to the leader of its partition if that is known
  * (`routes.ts`), otherwise to the node that answered last, and then to the other nodes in turn. So once one operation finds a
- * node down, later operations avoid that node. Concurrent operations share an HTTP request (`http-calls.ts`).
- * `common/attempts.ts` decides when an attempt is sent.
+ * node down, later operations avoid that node. Scripts that can share a commit go to one node (`script-node.ts`).
+ * Concurrent operations share an HTTP request (`http-calls.ts`). `common/attempts.ts` decides when an attempt is sent.
  */
 
 import { randomFillSync } from 'node:crypto';
 
 import { textOfMark, type Mark } from '../../../core/operations/mark.js';
 import { Marks, RENEWALS_AT_ONCE, type MarkNews } from '../../../core/operations/marked-call.js';
+import { ScriptCode } from '../../../core/script/effects.js';
 import { markNewsIn } from '../protocol/mark-fields.js';
 import { markedCall } from './marks.js';
 import { urlAt } from '../../service/client/base-url.js';
@@ -37,7 +38,8 @@ import type {
 import { changesSomething, goesFirst, hasRows, isDoneOnce, isMustRetry } from './request.js';
 import { parseObject, retryAfterIn, type Fields } from '../../service/client/json-body.js';
 import { routeOf } from './rest-route.js';
-import { createRoutes } from './routes.js';
+import { createRoutes, firstLeaderIn } from './routes.js';
+import { createScriptNode } from './script-node.js';
 import { checkEndpoints } from '../../service/client/base-url.js';
 
 export interface HttpPortOptions {
@@ -73,7 +75,19 @@ export function createHttpPort(
   const pacing = new Pacing(endpoints.length);
   const marks = new Marks(() => performance.now());
   const routes =
-    routed && endpoints.length > 1 ? createRoutes(endpoints, fetchMap, () => performance.now()) : undefined;
+    routed && endpoints.length > 1
+      ? createRoutes(
+          endpoints,
+          () => fetchMap(preferred),
+          () => performance.now(),
+        )
+      : undefined;
+  const scriptNode =
+    routes &&
+    createScriptNode(
+      async (place) => firstLeaderIn(await fetchMap(place), endpoints),
+      () => performance.now(),
+    );
 
   function placeNamed(endpoint: string | undefined): number | undefined {
     const found = endpoint === undefined ? -1 : endpoints.indexOf(endpoint);
@@ -94,6 +108,12 @@ export function createHttpPort(
     return ask.type === 'Begin' ? staying(place) : place;
   }
 
+  /** The node on which scripts meet, or another one while that has no room. Undefined if there is none, or if it is not well. */
+  function sharingNode(): number | undefined {
+    const place = scriptNode?.place();
+    return place === undefined || !healthy.isWell(place) ? undefined : pacing.withRoom(place, healthy.isWell);
+  }
+
   function passOver(place: number): void {
     if (preferred === place) preferred = (place + 1) % endpoints.length;
   }
@@ -104,8 +124,9 @@ export function createHttpPort(
     passOver(place);
   }
 
-  async function fetchMap(): Promise<Fields | undefined> {
-    const url = urlAt(endpoints[preferred] as string, '/v1/cluster/routing');
+  async function fetchMap(place: number): Promise<Fields | undefined> {
+    if (closing.signal.aborted) return undefined;
+    const url = urlAt(endpoints[place] as string, '/v1/cluster/routing');
     const got = await exchange({ method: 'GET', url, timeoutMs: MAP_TIMEOUT_MS, connections });
     return got.type === 'Answered' && got.status === 200 ? parseObject(got.body) : undefined;
   }
@@ -118,6 +139,7 @@ export function createHttpPort(
     let place: number | undefined = placeNamed(near);
     let mayJoin = !hasRows(ask);
     let lost = 0;
+    const isShared = scriptNode?.takes(ask) === true;
     const marked = markedCall(marks, ask);
     const attempts = new Attempts<Attempt<A>>(pacing, {
       judge: (result) => verdictOn(ask, result),
@@ -131,7 +153,8 @@ export function createHttpPort(
       const { timeoutMs, patienceMs, mayRepeat, isPatient, signal } = limits;
       const routedTo = place === undefined ? routes?.placeOf(ask) : undefined;
       const isBound = routedTo !== undefined || (near !== undefined && endpoints[place ?? -1] === near);
-      const here = place ?? routedTo ?? anyNode(ask);
+      const sharedAt = isShared && place === undefined ? sharingNode() : undefined;
+      const here = place ?? routedTo ?? sharedAt ?? anyNode(ask);
       place = (here + 1) % endpoints.length;
       const endpoint = endpoints[here] as string;
       const deadline = performance.now() + timeoutMs;
@@ -141,20 +164,25 @@ export function createHttpPort(
         // Such a call goes alone from now on. So it works even if a proxy rejects or drops joined requests.
         if (got.type === 'Answered' ? got.status !== 200 : got.type === 'Lost' && (lost += 1) > 1)
           mayJoin = false;
-        if (got.type === 'Answered' && got.isClosing) leavingUntil[here] = performance.now() + LEAVING_MS;
+        if (got.type === 'Answered' && got.isClosing) {
+          leavingUntil[here] = performance.now() + LEAVING_MS;
+          scriptNode?.leave(here);
+        }
         const result = understand(got, endpoint, (fields) => {
           routes?.learn(fields, ask);
           return read(fields);
         });
+        if (isShared && isTroubleForScripts(ask, result)) scriptNode?.leave(here);
+        else if (isShared) scriptNode?.answered(here);
         if (result.type === 'Refused') return result;
         if (verdictOn(ask, result) === 'final') {
           healthy.answered(here);
           // A late answer must not bring the other calls back to a slow node.
           if (isPassedOver) return result;
           routes?.trust(here);
-          // `preferred` is the node for operations whose leader is unknown. A success at a partition's known leader does not
-          // change it.
-          if (routedTo === undefined) preferred = here;
+          // `preferred` is the node for operations whose leader is unknown. A success at a partition's known leader, or at
+          // the node for scripts, does not change it.
+          if (routedTo === undefined && sharedAt === undefined) preferred = here;
           return result;
         }
         // An abort or a timeout of the caller is no evidence that the node is down.
@@ -261,6 +289,12 @@ function verdictOn<A extends ClientRequest>(ask: A, result: Attempt<A>): Verdict
   if (result.type !== 'Answered') return result.type === 'Refused' ? 'final' : 'failed';
   if (result.retryAfterMs !== undefined) return 'overloaded';
   return isMustRetry(ask, result.answer) ? 'failed' : 'final';
+}
+
+/** A refusal for overload is none, because the node's window then sends only the excess to other nodes. */
+function isTroubleForScripts<A extends ClientRequest>(ask: A, result: Attempt<A>): boolean {
+  if (result.type !== 'Answered') return true;
+  return verdictOn(ask, result) === 'failed' || result.answer.code === ScriptCode.admissionRefused;
 }
 
 function understand<A extends ClientRequest>(

@@ -107,6 +107,13 @@ export function createRoutes(
   };
 }
 
+/** The index of the endpoint that leads the first partition, by a routing map; undefined if it names none of them. */
+export function firstLeaderIn(map: Fields | undefined, endpoints: readonly string[]): number | undefined {
+  const leader = asObjects(map?.['leaders']).find((each) => each['partitionId'] === FIRST_PARTITION);
+  const place = endpoints.map(plain).indexOf(plain(textIn(leader ?? {}, 'endpoint')));
+  return place < 0 ? undefined : place;
+}
+
 /** Whether this client understands the map. */
 function isUsable(map: Fields): boolean {
   return (

@@ -29,6 +29,7 @@ import { HEALTH } from './bugs/health.js';
 import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
 import { LEAN_SEEDS } from './bugs/lean-seeds.js';
 import { OUTPUTS } from './bugs/outputs.js';
+import { CLIENT_CALLS } from './bugs/client-calls.js';
 import { OVERLOAD } from './bugs/overload.js';
 import { SETTLING_BY_TEST } from './bugs/settling.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
@@ -58,6 +59,7 @@ const ALL = [
     AGEING,
     APPEND_QUORUM,
     CHAINS,
+    CLIENT_CALLS,
     HEALTH,
     COMPARISONS,
     DIFFERENCES_BY_TEST,
