@@ -106,7 +106,11 @@ type DeleteManyRequest = Extract<BatchRequest, { readonly type: 'DeleteMany' }>;
 
 /** A request about a session's locks; valid only in a session. The lock on a single key is released when the session ends. */
 export type SessionLockRequest =
-  LockInTransaction | (Omit<UnlockInTransaction, 'need'> & { readonly need: PrefixLock | RangeLock });
+  | (LockInTransaction & {
+      /** Asks the node to get the key too, once it is locked. A node may ignore this. @internal */
+      readonly readsValue?: true;
+    })
+  | (Omit<UnlockInTransaction, 'need'> & { readonly need: PrefixLock | RangeLock });
 
 export interface EndRequest {
   readonly type: 'Commit' | 'Rollback';
@@ -129,6 +133,8 @@ export interface SessionOutcome {
   readonly commitTimestamp?: Timestamp;
   /** Why a commit was refused. */
   readonly refusal?: CommitRefusal;
+  /** The outcome of the get that a lock with `readsValue` has carried. @internal */
+  readonly read?: InSessionOutcome & { readonly reason?: string };
 }
 
 /** The outcome of a request in a session: the same as outside a session, or one of the codes that only sessions have. */

@@ -28,7 +28,8 @@ import {
   timestampIn,
   timestampJson,
 } from './rest-fields.js';
-import { type Fields } from '../../service/client/json-body.js';
+import { readKeyValue } from './rest-answers.js';
+import { asObject, type Fields } from '../../service/client/json-body.js';
 import { operationRoute, spaceBody, type AnyRoute } from './rest.js';
 
 export function sessionRoute(ask: SessionRequest): AnyRoute {
@@ -106,9 +107,20 @@ function lockRoute(ask: SessionLockRequest): AnyRoute {
   const lease = ask.type === 'LockInTransaction' ? { expiresMs: ask.leaseMs } : {};
   return {
     path: `/v1/kv/try-${verb}-${LOCK_NAMES[need.type]}-lock`,
-    body: { ...needBody(need), ...lease, ...spaceBody(ask) },
-    read: readSession,
+    body: {
+      ...needBody(need),
+      ...lease,
+      ...spaceBody(ask),
+      ...('readsValue' in ask && { readsValue: true }),
+    },
+    read: readLock,
   };
+}
+
+function readLock(fields: Fields): SessionOutcome {
+  const read = asObject(fields['read']);
+  if (read === undefined) return readSession(fields);
+  return { ...readSession(fields), read: { ...readSession(read), answer: readKeyValue(read) } };
 }
 
 const LOCK_NAMES = { KeyLock: 'exclusive', PrefixLock: 'prefix', RangeLock: 'range' } as const;

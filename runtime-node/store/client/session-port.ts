@@ -23,14 +23,19 @@ import type {
 } from './port.js';
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 
+export type CarriedRead = Extract<Attempt<InSessionRequest>, { readonly type: 'Answered' }>;
+
 export interface SessionPortOptions {
   readonly handle: TransactionHandle;
   /** The endpoint that began the session. */
   readonly near: string;
   /** How long to wait for another transaction's lock. */
   readonly lockWaitMs: number;
-  /** Takes the lock that the request needs first; returns undefined if it needs none. */
-  readonly lockFor: (ask: AskInSession, limits: AttemptLimits) => Promise<void> | undefined;
+  /** Takes the lock that the request needs first, if any. Resolves with the answer to the request if that came with the lock. */
+  readonly lockFor: (
+    ask: AskInSession,
+    limits: AttemptLimits,
+  ) => Promise<CarriedRead | undefined> | undefined;
   /** The reason why the session accepts no more operations; undefined while it is open. */
   readonly over: () => string | undefined;
   /** Called when a node reports that the session is aborted. */
@@ -87,8 +92,14 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
 
   function prepare<A extends ClientRequest>(ask: A): Prepared<A> {
     const inner = ask as AskInSession;
-    const prepared = port.prepare({ type: 'InSession', handle, ask: inner }, near);
+    /** A get that its lock has carried is never sent. */
+    let prepared: Prepared<InSessionRequest> | undefined;
     let waitUntil: number | undefined;
+
+    function send(limits: AttemptLimits): Promise<Attempt<InSessionRequest>> {
+      prepared ??= port.prepare({ type: 'InSession', handle, ask: inner }, near);
+      return prepared.attempt(limits);
+    }
 
     function failure(code: WavetankErrorCode, reason: string, endpoint?: string): WavetankError {
       const from = endpoint === undefined ? {} : { endpoint };
@@ -99,13 +110,14 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
       const reason = over();
       if (reason !== undefined) throw failure('aborted', reason);
       const deadline = performance.now() + limits.timeoutMs;
-      await lockFor(inner, limits);
+      let carried = await lockFor(inner, limits);
       waitUntil ??= performance.now() + lockWaitMs;
       for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
         if (limits.signal?.aborted === true)
           return { type: 'Failed', reason: 'cancelled by the caller', endpoint: near, sent: false };
         const timeoutMs = Math.max(0, deadline - performance.now());
-        const got = await prepared.attempt({ ...limits, timeoutMs });
+        const got = carried ?? (await send({ ...limits, timeoutMs }));
+        carried = undefined;
         if (changesSomething(ask) && leavesDoubt(got)) inDoubt.add(ask);
         if (got.type !== 'Answered') return got;
         const { answer, reason: why } = got.answer;
@@ -123,7 +135,7 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
         return { ...got, answer: told as unknown as AnswerTo<A> };
       }
     }
-    return { attempt, hasAnswer: () => prepared.hasAnswer?.() === true };
+    return { attempt, hasAnswer: () => prepared?.hasAnswer?.() === true };
   }
 
   return {

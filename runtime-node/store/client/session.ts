@@ -14,7 +14,14 @@ import { afterPossibleEffect, isWavetankError, WavetankError } from '../../servi
 import { spaceOf, type SpaceOptions } from './key-options.js';
 import { createKeys } from './keys.js';
 import type { SetItem } from './many-keys.js';
-import type { AskInSession, AttemptLimits, ClientPort, EndRequest, SessionLockRequest } from './port.js';
+import type {
+  AskInSession,
+  AttemptLimits,
+  ClientPort,
+  EndRequest,
+  SessionLockRequest,
+  Settled,
+} from './port.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
 import { sleepUnlessAborted } from '../../service/client/sleep.js';
@@ -28,7 +35,7 @@ import {
   type SessionKeys,
   type SessionLockOptions,
 } from './session-needs.js';
-import { createSessionPort } from './session-port.js';
+import { createSessionPort, type CarriedRead } from './session-port.js';
 
 /** Whether a session is open, and if not, how it has ended. */
 export type SessionState = 'open' | 'committed' | 'rolledBack' | 'aborted' | 'unknown';
@@ -107,7 +114,7 @@ export function createSession(context: SessionContext): Session {
   let state: SessionState = 'open';
   let commitTimestamp: Timestamp | undefined;
   /** The locks taken or requested, by description. A failed request is removed, so that it is tried again. */
-  const locks = new Map<string, Promise<void>>();
+  const locks = new Map<string, Promise<unknown>>();
 
   const sessionPort = createSessionPort(port, {
     handle,
@@ -130,23 +137,51 @@ export function createSession(context: SessionContext): Session {
 
   /**
    * Takes the lock that a read needs, unless the session has already requested it. So a retry of a read does not take a lost lock
-   * again.
+   * again. Only the read that requests the lock gets the value that comes with it, because the session may write the key later.
    */
-  function lockBefore(ask: AskInSession, { timeoutMs, signal }: AttemptLimits): Promise<void> | undefined {
+  function lockBefore(
+    ask: AskInSession,
+    { timeoutMs, signal }: AttemptLimits,
+  ): Promise<CarriedRead | undefined> | undefined {
     const need = needOf(ask);
     if (need === undefined || (context.yields && need.type !== 'KeyLock')) return undefined;
     const ephemeral = 'ephemeral' in ask && ask.ephemeral === true;
-    return lockOnce(need, { timeoutMs, ephemeral, ...(signal === undefined ? {} : { signal }) });
-  }
-
-  function lockOnce(need: LockNeed, options: SessionLockOptions): Promise<void> {
+    const options = { timeoutMs, ephemeral, ...(signal === undefined ? {} : { signal }) };
     const name = nameOfLock(need, options);
     const known = locks.get(name);
-    if (known !== undefined) return known;
-    const taken = need.type === 'PrefixLock' ? lockBucketToRead(need, options) : lock(need, options);
+    if (known !== undefined) return known.then(() => undefined);
+    const taken = lockToRead(ask, need, options);
     locks.set(name, taken);
     taken.catch(() => locks.delete(name));
     return taken;
+  }
+
+  async function lockToRead(
+    read: AskInSession,
+    need: LockNeed,
+    options: SessionLockOptions,
+  ): Promise<CarriedRead | undefined> {
+    if (read.type === 'Get' && read.mode === undefined) return lockAndGet(need, options);
+    await (need.type === 'PrefixLock' ? lockBucketToRead(need, options) : lock(need, options));
+    return undefined;
+  }
+
+  /** Resolves with undefined if the node has only locked the key, as an older one does, or if its get must be retried. */
+  async function lockAndGet(need: LockNeed, options: SessionLockOptions): Promise<CarriedRead | undefined> {
+    const ask = {
+      type: 'LockInTransaction',
+      need,
+      leaseMs: 0,
+      readsValue: true,
+      ...spaceOf(options),
+    } as const;
+    const {
+      answer: { read },
+      endpoint,
+    } = await changeLock(ask, SessionCode.locked, options);
+    return read === undefined || read.code === SessionCode.mustRetry
+      ? undefined
+      : { type: 'Answered', answer: read, endpoint };
   }
 
   /**
@@ -182,9 +217,10 @@ export function createSession(context: SessionContext): Session {
     ask: SessionLockRequest,
     done: SessionCode,
     options: CallOptions | undefined,
-  ): Promise<void> {
+  ): Promise<Settled<SessionLockRequest>> {
     const settled = await persist(sessionPort, ask, callOptions(options));
     if (settled.answer.code !== done) throw unexpectedAnswer(ask, settled);
+    return settled;
   }
 
   async function commit(options?: CallOptions): Promise<void> {

@@ -81,7 +81,8 @@ async function answerInSession(
 ): Promise<Explained<InSessionOutcome>> {
   const session = { handle, operationId };
   if (ask.type === 'LockInTransaction' || ask.type === 'UnlockInTransaction') {
-    const operation: SessionOperation = ask;
+    // In one process there is no round trip to save, so the client makes its own get.
+    const { readsValue: _, ...operation }: SessionOperation & { readonly readsValue?: true } = ask;
     const answer = sessionIn(await node.transact({ type: 'OperateInTransaction', ...session, operation }));
     return { ...answer, answer };
   }

@@ -21,9 +21,17 @@ import { existsJson, getJson, writeJson } from '../rest/answers/key-value.js';
 import { lockInfoJson, lockJson } from '../rest/answers/lock.js';
 import { batchJson, pageJson, rowsJson, type BatchKind } from '../rest/answers/rows.js';
 import { allocationJson, sequenceJson, sequenceRecordJson } from '../rest/answers/sequence.js';
-import { commitJson, rollbackJson, runJson, sessionLockJson, startJson } from '../rest/answers/session.js';
+import {
+  commitJson,
+  keyLockJson,
+  rollbackJson,
+  runJson,
+  sessionLockJson,
+  startJson,
+} from '../rest/answers/session.js';
 import { historyHoldsJson } from '../rest/answers/watch.js';
 import { doBatch, type BatchDone } from '../service/calls/batch.js';
+import { callKeyLock } from '../service/calls/key-lock.js';
 import { ask } from '../service/calls/operation.js';
 import { admitRead, doBucket, doRange, doScanAll, type RowsDone } from '../service/calls/range.js';
 import { callScript, callSession } from '../service/calls/session.js';
@@ -194,7 +202,9 @@ export const DATA_ENDPOINTS: RouteTable<Endpoint> = {
   'POST /v1/kv/try-acquire-exclusive-lock': {
     grpc: '/KeyValuer/TryAcquireExclusiveLock',
     batch: [8, 'TryAcquireExclusiveLock'],
-    ...session(sessions.readKeyLock, sessionLockJson, sessionLockMessage),
+    ...data(callKeyLock, keyLockJson, sessionLockMessage, (backend, request) =>
+      callSession(backend, sessions.readKeyLock(request)),
+    ),
   },
   'POST /v1/kv/try-acquire-prefix-lock': {
     grpc: '/KeyValuer/TryAcquireExclusivePrefixLock',

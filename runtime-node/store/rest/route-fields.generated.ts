@@ -30,7 +30,7 @@ export const ROUTE_FIELDS: Readonly<Record<string, FieldNames>> = {
   'POST /v1/sequences/delete': {"name":true,"durability":true,"mark":true,"operationIdHigh":true,"operationIdLow":true},
   'POST /v1/kv/try-execute-tx-script': {"script":true,"hash":true,"parameters":{"key":true,"value":true},"priority":true},
   'POST /v1/kv/start-tx-session': {"coordinatorKey":true,"lockingType":true,"timeout":true,"admissionWaitMs":true,"readValidation":true,"decisionDurability":true,"readTimestamp":true,"asyncRelease":true,"priority":true,"conflictPolicy":true,"origin":true},
-  'POST /v1/kv/try-acquire-exclusive-lock': {"key":true,"transactionId":true,"coordinatorKey":true,"expiresMs":true,"durability":true,"operationIdHigh":true,"operationIdLow":true},
+  'POST /v1/kv/try-acquire-exclusive-lock': {"key":true,"transactionId":true,"coordinatorKey":true,"readsValue":true,"expiresMs":true,"durability":true,"operationIdHigh":true,"operationIdLow":true},
   'POST /v1/kv/try-acquire-prefix-lock': {"transactionId":true,"coordinatorKey":true,"key":true,"prefixKey":true,"expiresMs":true,"durability":true,"operationIdHigh":true,"operationIdLow":true},
   'POST /v1/kv/try-release-prefix-lock': {"transactionId":true,"key":true,"prefixKey":true,"coordinatorKey":true,"durability":true},
   'POST /v1/kv/try-acquire-range-lock': {"prefix":true,"transactionId":true,"coordinatorKey":true,"mode":true,"startKey":true,"startInclusive":true,"endKey":true,"endInclusive":true,"expiresMs":true,"durability":true,"operationIdHigh":true,"operationIdLow":true},

@@ -4,7 +4,9 @@ import { COMMIT_REFUSALS } from '../../../../core/machine/commit-refusal.js';
 import type { Entry as ScriptEntry } from '../../../../core/script/effects.js';
 import type { RunAnswer, SessionAnswer } from '../../../../core/transactions/calls.js';
 import type { Json } from '../../../service/http/json-pieces.js';
+import type { KeyLockAnswer } from '../../service/calls/key-lock.js';
 import { reasonJson, timeJson } from './json.js';
+import { getJson } from './key-value.js';
 import { joinJson, listJson, valueJson } from './parts.js';
 
 export function startJson({ code, id, reason }: SessionAnswer): string {
@@ -33,6 +35,13 @@ export function rollbackJson({ code, anchorKey, reason }: SessionAnswer): string
 /** The answer to taking or releasing a lock in a session. */
 export function sessionLockJson({ code, holder, reason }: SessionAnswer): string {
   return `{"servedFrom":null,"type":${code},"holderTransactionId":${timeJson(holder)}${reasonJson(reason)}}`;
+}
+
+export function keyLockJson(answer: KeyLockAnswer): Json {
+  const json = sessionLockJson(answer);
+  return answer.read === undefined
+    ? json
+    : joinJson(json.slice(0, -1), ',"read":', getJson(answer.read), '}');
 }
 
 /** The answer to a script. The first entry is repeated at the top level, for clients that know only the older format with one value. */

@@ -25,6 +25,7 @@ import {
   readRequestId,
   storageOf,
   type InSession,
+  type ParsedRequest,
 } from './request.js';
 
 export type ParsedCall =
@@ -159,6 +160,14 @@ const NO_ID = 'transactionId: it must not be zero';
 export function readKeyLock(reader: RequestReader): ParsedCall {
   const key = reader.text('key');
   return readLock(reader, { type: 'KeyLock', key }, key === '' ? 'the key is empty' : undefined);
+}
+
+/** The get that follows the lock of a key if the request has `readsValue`. */
+export function readGetAfterLock(reader: RequestReader, lock: ParsedCall): ParsedRequest | undefined {
+  if (!reader.flag('readsValue') || lock.type !== 'Call' || lock.call.type !== 'OperateInTransaction')
+    return undefined;
+  const operation = { type: 'Get', key: reader.text('key'), ...storageOf(readDurability(reader)) } as const;
+  return { type: 'InSession', session: stepOf(lock.call, 0), operation };
 }
 
 export function readPrefixLock(reader: RequestReader): ParsedCall {

@@ -349,6 +349,35 @@ describe.each([
     expect(asked).toEqual([]);
   });
 
+  if (wire === 'REST')
+    it('a lock with `readsValue` gets its key, once it is granted', async () => {
+      const lock = (): Promise<Fields> =>
+        driver.call('kv/try-acquire-exclusive-lock', {
+          key: 'k',
+          readsValue: true,
+          durability: 0,
+          ...SESSION,
+        });
+      answerWith({ code: SessionCode.alreadyLocked });
+      const refused = await lock();
+      const outcome = { ...refusal(KeyValueCode.got), value: Uint8Array.of(1) };
+      const answers = [{ code: SessionCode.locked }, { code: SessionCode.operated, outcome }] as const;
+      answer = () => Promise.resolve({ family: 'session', ...answers[asked.length === 2 ? 0 : 1] });
+
+      const granted = await lock();
+
+      expect(refused).not.toHaveProperty('read');
+      expect(granted).toMatchObject({ type: 5, read: { type: 3, value: 'AQ==' } });
+      expect(asked.slice(2)).toEqual([
+        {
+          type: 'OperateInTransaction',
+          handle: HANDLE,
+          operationId: 'c:11:12/0',
+          operation: { type: 'Get', key: 'k', ephemeral: true },
+        },
+      ]);
+    });
+
   it('locks are given back by the id of the transaction alone, each time anew', async () => {
     answerWith({ code: SessionCode.unlocked });
 

@@ -130,6 +130,57 @@ describe('a session', () => {
     expect(pathsOf(node)).toEqual(paths);
   });
 
+  describe('whose node reads a key with its lock', () => {
+    const got = (text: string): object => ({ type: 3, revision: 0, value: btoa(text) });
+    const nodeThatReads = (read: object): Promise<FakeNode> =>
+      nodeWith({ 'try-acquire-exclusive-lock': [{ ...LOCKED, read }], 'try-get': [got('asked')] });
+
+    it('uses that value for the first get, and for no later one', async () => {
+      const node = await nodeThatReads(got('carried'));
+      const session = await sessionOn(node);
+
+      const texts = [await session.getText('k'), await session.getText('k')];
+
+      expect(texts).toEqual(['carried', 'asked']);
+      expect(pathsOf(node)).toEqual(['start', 'try-acquire-exclusive-lock', 'try-get']);
+    });
+
+    it('asks for it only for a plain get', async () => {
+      const node = await nodeWith({
+        'try-acquire-exclusive-lock': [LOCKED],
+        'try-get': [got('asked')],
+        'try-exists': [{ type: 103 }],
+      });
+      const session = await sessionOn(node);
+
+      await session.get('plain');
+      await session.get('by lease', { read: 'lease' });
+      await session.exists('without its value');
+      await session.lock('only locked');
+
+      const asked = node.asked.filter(({ body }) => body['readsValue'] === true);
+      expect(asked.map(({ body }) => body['key'])).toEqual(['plain']);
+    });
+
+    it('gets the key itself if that read must be retried', async () => {
+      const session = await sessionOn(await nodeThatReads({ type: 101 }));
+
+      expect(await session.getText('k')).toBe('asked');
+    });
+
+    it('is over if that read has aborted it', async () => {
+      const session = await sessionOn(await nodeThatReads({ type: 102, reason: 'it has changed' }));
+
+      const failure = await failureOf(session.get('k'));
+
+      expect([failure.operation, failure.reason, session.state]).toEqual([
+        'Get k',
+        'it has changed',
+        'aborted',
+      ]);
+    });
+  });
+
   it('asks again for what is locked, under the same id, as long as it waits', async () => {
     const held = { type: 104, reason: 'held' };
     const node = await nodeWith({ 'try-set': [held, held, SET] });

@@ -40,6 +40,24 @@ describe.each(WAYS)('a session of a client %s', (_way, start) => {
     expect(session.state).toBe('rolledBack');
   });
 
+  it('gets a large value, an absent key, an ephemeral key and its own write under their locks', async () => {
+    const client = await start();
+    const large = 'x'.repeat(100_000);
+    await client.keys.set('large', large);
+    await client.keys.set('absent', 'ephemeral', { ephemeral: true });
+    const session = await client.begin();
+    await session.set('own', 'written');
+
+    const texts = await Promise.all([
+      session.getText('large'),
+      session.getText('absent'),
+      session.getText('absent', { ephemeral: true }),
+      session.getText('own'),
+    ]);
+
+    expect(texts).toEqual([large, undefined, 'ephemeral', 'written']);
+  });
+
   it('that yields reads a bucket, and fails with the class of its refusal', async () => {
     const client = await start();
     const work = async (job: Session): Promise<void> => {

@@ -39,6 +39,13 @@ const post = async (user: string, path: string, body: object) => {
   return { status, ...JSON.parse(text) };
 };
 
+it('gives no value with a lock to a user who may only write', async () => {
+  await admin.keys.set('app/locked', 'hidden');
+  await using session = await writer.begin();
+
+  await expect(session.get('app/locked')).rejects.toMatchObject(DENIED);
+});
+
 it('names the user, the permission and the key in a refusal', async () => {
   await expect(alice.keys.get('secret')).rejects.toMatchObject({
     ...DENIED,

@@ -29,4 +29,11 @@ export const CLIENT_CALLS: Readonly<Record<string, readonly Bug[]>> = {
       edit(PORT, ' && sharedAt === undefined) preferred', ') preferred'),
     ),
   ],
+  'test/runtime-node/store/client/sessions.test.ts': [
+    bug(
+      'locked-value-kept',
+      'every get of a key returns the value that came with its lock',
+      edit('runtime-node/store/client/session.ts', 'known.then(() => undefined)', 'known as never'),
+    ),
+  ],
 };

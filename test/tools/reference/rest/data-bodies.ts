@@ -469,7 +469,10 @@ interface OfPrefix {
   prefixKey?: string;
 }
 
-export interface KeyLockRequest extends Pick<KeyRequest, 'key'>, TransactionLock {}
+export interface KeyLockRequest extends Pick<KeyRequest, 'key'>, TransactionLock {
+  /** Also get the key, once it is locked. Nodes before 0.8.0 ignore this. @default false */
+  readsValue?: boolean;
+}
 
 export interface PrefixLockRequest extends OfPrefix, TransactionLock {}
 
@@ -485,6 +488,11 @@ export interface RangeUnlockRequest extends Pick<RangeRequest, 'prefix'>, Bounds
 export interface TransactionLockAnswer extends Served {
   /** The transaction that holds the lock, if it is another one. */
   holderTransactionId: Time;
+}
+
+export interface KeyLockAnswer extends TransactionLockAnswer {
+  /** With `readsValue`, if the lock was granted: the answer of `try-get` in this transaction. */
+  read?: GetAnswer;
 }
 
 export interface ScriptRequest {

@@ -91,7 +91,7 @@ export interface Routes {
   /** Start a transaction. Requests for keys join it with `transactionId`, `coordinatorKey` and an operation id. @example {"coordinatorKey":"c1","timeout":300000} */
   'POST /v1/kv/start-tx-session': { body: data.StartRequest; answer: data.StartAnswer };
   /** Lock a key in a transaction. @example {"key":"users/1","transactionId":{"n":1,"l":1767225600000,"c":0},"coordinatorKey":"c1","operationIdLow":1} */
-  'POST /v1/kv/try-acquire-exclusive-lock': { body: data.KeyLockRequest; answer: data.TransactionLockAnswer };
+  'POST /v1/kv/try-acquire-exclusive-lock': { body: data.KeyLockRequest; answer: data.KeyLockAnswer };
   /** Lock a prefix in a transaction. @example {"key":"carts/","transactionId":{"n":1,"l":1767225600000,"c":0},"coordinatorKey":"c1","operationIdLow":2} */
   'POST /v1/kv/try-acquire-prefix-lock': { body: data.PrefixLockRequest; answer: data.TransactionLockAnswer };
   /** Release the lock on a prefix. @example {"key":"carts/","transactionId":{"n":1,"l":1767225600000,"c":0}} */
