@@ -162,9 +162,7 @@ export function createKeys(port: ClientPort, timeoutMs: number): Keys {
     };
 
   return {
-    ...createManyKeys(port, timeoutMs),
     watch: (scope, options) => startWatch(port, timeoutMs, scope, options),
-    ...createRanges(port, timeoutMs),
     set,
     async setJson(key, value, options) {
       const text = JSON.stringify(value) as string | undefined;
@@ -187,6 +185,8 @@ export function createKeys(port: ClientPort, timeoutMs: number): Keys {
       const { isDone, ...rest } = await change(ask, KeyValueCode.extended, options);
       return { extended: isDone, ...rest };
     },
+    ...createManyKeys(port, timeoutMs),
+    ...createRanges(port, timeoutMs),
   };
 }
 

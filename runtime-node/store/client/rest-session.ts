@@ -1,4 +1,8 @@
-/** The REST routes of sessions and scripts: their request bodies, and how their answers are read. */
+/**
+ * The REST routes of sessions and scripts: their request bodies, and how their answers are read.
+ *
+ * Objects here begin with a plain field. One that begins with a spread and then adds a field gets a new hidden class from V8 each time.
+ */
 
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { COMMIT_REFUSALS } from '../../../core/machine/commit-refusal.js';
@@ -43,7 +47,7 @@ export function sessionRoute(ask: SessionRequest): AnyRoute {
     case 'Commit':
     case 'Rollback': {
       const path = ask.type === 'Commit' ? '/v1/kv/commit-tx-session' : '/v1/kv/rollback-tx-session';
-      const body = { ...handleBody(ask.handle), recordAnchorKey: ask.anchorKey ?? null };
+      const body = { recordAnchorKey: ask.anchorKey ?? null, ...handleBody(ask.handle) };
       return { path, body, read: readSession };
     }
     case 'RunScript':
@@ -60,10 +64,11 @@ function inSessionRoute(handle: TransactionHandle, ask: AskInSession): AnyRoute 
   const isLock = ask.type === 'LockInTransaction' || ask.type === 'UnlockInTransaction';
   const { path, body = {}, read } = isLock ? lockRoute(ask) : operationRoute(ask);
   const session = handleBody(handle);
+  const { transactionId, coordinatorKey } = session;
   return {
     path,
-    body: ask.type === 'DeleteMany' ? batchBody(body, session) : { ...body, ...session },
-    read: (fields) => ({ ...readSession(fields), answer: read(fields) }),
+    body: ask.type === 'DeleteMany' ? batchBody(body, session) : { transactionId, coordinatorKey, ...body },
+    read: (fields) => ({ answer: read(fields), ...readSession(fields) }),
   };
 }
 
@@ -104,12 +109,12 @@ function scriptBody({ script, hash, parameters, priority }: RunScript): Fields {
 function lockRoute(ask: SessionLockRequest): AnyRoute {
   const { need } = ask;
   const verb = ask.type === 'LockInTransaction' ? 'acquire' : 'release';
-  const lease = ask.type === 'LockInTransaction' ? { expiresMs: ask.leaseMs } : {};
+  const expiresMs = ask.type === 'LockInTransaction' ? ask.leaseMs : undefined;
   return {
     path: `/v1/kv/try-${verb}-${LOCK_NAMES[need.type]}-lock`,
     body: {
+      expiresMs,
       ...needBody(need),
-      ...lease,
       ...spaceBody(ask),
       ...('readsValue' in ask && { readsValue: true }),
     },
@@ -120,7 +125,7 @@ function lockRoute(ask: SessionLockRequest): AnyRoute {
 function readLock(fields: Fields): SessionOutcome {
   const read = asObject(fields['read']);
   if (read === undefined) return readSession(fields);
-  return { ...readSession(fields), read: { ...readSession(read), answer: readKeyValue(read) } };
+  return { read: { answer: readKeyValue(read), ...readSession(read) }, ...readSession(fields) };
 }
 
 const LOCK_NAMES = { KeyLock: 'exclusive', PrefixLock: 'prefix', RangeLock: 'range' } as const;

@@ -98,6 +98,12 @@ export interface SessionContext {
   readonly onBackgroundError: (error: unknown) => void;
 }
 
+/** The fields of a session that change. */
+interface Outcome {
+  state: SessionState;
+  commitTimestamp: Timestamp | undefined;
+}
+
 /** The bounds of the pause between attempts to commit. Nodes do not wait for locks, so the client retries. */
 const FIRST_PAUSE_MS = 1;
 const LONGEST_PAUSE_MS = 250;
@@ -111,8 +117,6 @@ const OVER: Readonly<Record<Exclude<SessionState, 'open'>, string>> = {
 
 export function createSession(context: SessionContext): Session {
   const { port, handle, near, lockWaitMs, locksReads, onBackgroundError } = context;
-  let state: SessionState = 'open';
-  let commitTimestamp: Timestamp | undefined;
   /** The locks taken or requested, by description. A failed request is removed, so that it is tried again. */
   const locks = new Map<string, Promise<unknown>>();
 
@@ -121,9 +125,9 @@ export function createSession(context: SessionContext): Session {
     near,
     lockWaitMs,
     lockFor: (ask, limits) => (locksReads ? lockBefore(ask, limits) : undefined),
-    over: () => (state === 'open' ? undefined : OVER[state]),
+    over: () => (session.state === 'open' ? undefined : OVER[session.state]),
     onAborted: () => {
-      if (state === 'open') state = 'aborted';
+      if (session.state === 'open') session.state = 'aborted';
     },
   });
 
@@ -131,8 +135,7 @@ export function createSession(context: SessionContext): Session {
     options: Options | undefined,
   ): Options & { readonly timeoutMs: number } {
     const { timeoutMs, signal } = context;
-    const common = signal === undefined ? { timeoutMs } : { timeoutMs, signal };
-    return { ...common, ...(options as Options) };
+    return { timeoutMs, ...(signal === undefined ? {} : { signal }), ...(options as Options) };
   }
 
   /**
@@ -225,9 +228,9 @@ export function createSession(context: SessionContext): Session {
 
   async function commit(options?: CallOptions): Promise<void> {
     let ask: EndRequest = { type: 'Commit', handle };
-    if (state === 'committed' || state === 'unknown')
-      throw afterPossibleEffect(failure(ask, 'aborted', OVER[state]));
-    if (state !== 'open') throw failure(ask, 'aborted', OVER[state]);
+    if (session.state === 'committed' || session.state === 'unknown')
+      throw afterPossibleEffect(failure(ask, 'aborted', OVER[session.state]));
+    if (session.state !== 'open') throw failure(ask, 'aborted', OVER[session.state]);
     const doubtful = sessionPort.writeInDoubt();
     if (doubtful !== undefined) {
       await rollback(options).catch(onBackgroundError);
@@ -239,7 +242,7 @@ export function createSession(context: SessionContext): Session {
     /** The reason why a node could not decide the commit; undefined until a node has answered. */
     let undecided: string | undefined;
     // From here on the commit may have taken effect, until a node reports its outcome.
-    state = 'unknown';
+    session.state = 'unknown';
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const leftMs = Math.max(1, deadline - performance.now());
       const policy = { timeoutMs: leftMs, near, ...(signal === undefined ? {} : { signal }) };
@@ -253,12 +256,12 @@ export function createSession(context: SessionContext): Session {
       const { code, anchorKey, reason, refusal } = settled.answer;
       switch (code) {
         case SessionCode.committed:
-          state = 'committed';
-          commitTimestamp = settled.answer.commitTimestamp;
+          session.state = 'committed';
+          session.commitTimestamp = settled.answer.commitTimestamp;
           return;
         case SessionCode.aborted:
         case SessionCode.rolledBack:
-          state = 'aborted';
+          session.state = 'aborted';
           throw failure(ask, 'aborted', reason ?? 'the transaction was aborted', refusal);
         case SessionCode.mustRetry:
           if (anchorKey !== undefined) ask = { ...ask, anchorKey };
@@ -274,20 +277,20 @@ export function createSession(context: SessionContext): Session {
   }
 
   async function rollback(options?: CallOptions): Promise<boolean> {
-    if (state === 'rolledBack' || state === 'aborted') return true;
-    if (state === 'committed') return false;
-    const wasOpen = state === 'open';
+    if (session.state === 'rolledBack' || session.state === 'aborted') return true;
+    if (session.state === 'committed') return false;
+    const wasOpen = session.state === 'open';
     const ask: EndRequest = { type: 'Rollback', handle };
-    if (wasOpen) state = 'rolledBack';
+    if (wasOpen) session.state = 'rolledBack';
     const settled = await persist(port, ask, { ...callOptions(options), near });
     switch (settled.answer.code) {
       case SessionCode.committed:
-        state = 'committed';
-        commitTimestamp = settled.answer.commitTimestamp;
+        session.state = 'committed';
+        session.commitTimestamp = settled.answer.commitTimestamp;
         return false;
       case SessionCode.rolledBack:
       case SessionCode.aborted:
-        state = 'rolledBack';
+        session.state = 'rolledBack';
         return true;
       default:
         // The node no longer knows the session. No commit was attempted, so it counts as rolled back.
@@ -297,15 +300,11 @@ export function createSession(context: SessionContext): Session {
   }
 
   const keys = keysOf(createKeys(sessionPort, context.timeoutMs), context.signal);
-  return {
-    ...keys,
+  // Its fields are no getters. V8 allocates those in its old generation, where they keep the whole session until a full collection.
+  const session: Session & Outcome = {
     id: handle.id,
-    get state() {
-      return state;
-    },
-    get commitTimestamp() {
-      return commitTimestamp;
-    },
+    state: 'open',
+    commitTimestamp: undefined,
     setAll: (items, options) => setAll(keys, () => rollback().catch(onBackgroundError), items, options),
     lock: (key, options = {}) => lock({ type: 'KeyLock', key }, options),
     lockBucket: (prefix, options = {}) => lock({ type: 'PrefixLock', prefix }, options),
@@ -320,12 +319,14 @@ export function createSession(context: SessionContext): Session {
     commit,
     rollback: (options) =>
       rollback(options).catch((error: unknown) => {
-        throw state === 'unknown' ? afterPossibleEffect(error) : error;
+        throw session.state === 'unknown' ? afterPossibleEffect(error) : error;
       }),
     async [Symbol.asyncDispose]() {
-      if (state === 'open') await rollback().catch(onBackgroundError);
+      if (session.state === 'open') await rollback().catch(onBackgroundError);
     },
+    ...keys,
   };
+  return session;
 }
 
 function failure(

@@ -22,6 +22,6 @@ export function callKeyLock(backend: ApiBackend, request: RequestReader): Promis
   const locking = callSession(backend, lock);
   if (get === undefined) return locking;
   return locking.then(async (answer) =>
-    answer.code === SessionCode.locked ? { ...answer, read: await ask(backend, get) } : answer,
+    answer.code === SessionCode.locked ? { read: await ask(backend, get), ...answer } : answer,
   );
 }
