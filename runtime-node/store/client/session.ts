@@ -14,7 +14,14 @@ import { afterPossibleEffect, isWavetankError, WavetankError } from '../../servi
 import { spaceOf, type SpaceOptions } from './key-options.js';
 import { createKeys } from './keys.js';
 import type { SetItem } from './many-keys.js';
-import type { AskInSession, AttemptLimits, ClientPort, EndRequest, SessionLockRequest } from './port.js';
+import type {
+  AskInSession,
+  AttemptLimits,
+  ClientPort,
+  EndRequest,
+  SessionLockRequest,
+  Settled,
+} from './port.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
 import { sleepUnlessAborted } from '../../service/client/sleep.js';
@@ -28,7 +35,7 @@ import {
   type SessionKeys,
   type SessionLockOptions,
 } from './session-needs.js';
-import { createSessionPort } from './session-port.js';
+import { createSessionPort, type CarriedRead } from './session-port.js';
 
 /** Whether a session is open, and if not, how it has ended. */
 export type SessionState = 'open' | 'committed' | 'rolledBack' | 'aborted' | 'unknown';
@@ -91,6 +98,12 @@ export interface SessionContext {
   readonly onBackgroundError: (error: unknown) => void;
 }
 
+/** The fields of a session that change. */
+interface Outcome {
+  state: SessionState;
+  commitTimestamp: Timestamp | undefined;
+}
+
 /** The bounds of the pause between attempts to commit. Nodes do not wait for locks, so the client retries. */
 const FIRST_PAUSE_MS = 1;
 const LONGEST_PAUSE_MS = 250;
@@ -104,19 +117,17 @@ const OVER: Readonly<Record<Exclude<SessionState, 'open'>, string>> = {
 
 export function createSession(context: SessionContext): Session {
   const { port, handle, near, lockWaitMs, locksReads, onBackgroundError } = context;
-  let state: SessionState = 'open';
-  let commitTimestamp: Timestamp | undefined;
   /** The locks taken or requested, by description. A failed request is removed, so that it is tried again. */
-  const locks = new Map<string, Promise<void>>();
+  const locks = new Map<string, Promise<unknown>>();
 
   const sessionPort = createSessionPort(port, {
     handle,
     near,
     lockWaitMs,
     lockFor: (ask, limits) => (locksReads ? lockBefore(ask, limits) : undefined),
-    over: () => (state === 'open' ? undefined : OVER[state]),
+    over: () => (session.state === 'open' ? undefined : OVER[session.state]),
     onAborted: () => {
-      if (state === 'open') state = 'aborted';
+      if (session.state === 'open') session.state = 'aborted';
     },
   });
 
@@ -124,29 +135,56 @@ export function createSession(context: SessionContext): Session {
     options: Options | undefined,
   ): Options & { readonly timeoutMs: number } {
     const { timeoutMs, signal } = context;
-    const common = signal === undefined ? { timeoutMs } : { timeoutMs, signal };
-    return { ...common, ...(options as Options) };
+    return { timeoutMs, ...(signal === undefined ? {} : { signal }), ...(options as Options) };
   }
 
   /**
    * Takes the lock that a read needs, unless the session has already requested it. So a retry of a read does not take a lost lock
-   * again.
+   * again. Only the read that requests the lock gets the value that comes with it, because the session may write the key later.
    */
-  function lockBefore(ask: AskInSession, { timeoutMs, signal }: AttemptLimits): Promise<void> | undefined {
+  function lockBefore(
+    ask: AskInSession,
+    { timeoutMs, signal }: AttemptLimits,
+  ): Promise<CarriedRead | undefined> | undefined {
     const need = needOf(ask);
     if (need === undefined || (context.yields && need.type !== 'KeyLock')) return undefined;
     const ephemeral = 'ephemeral' in ask && ask.ephemeral === true;
-    return lockOnce(need, { timeoutMs, ephemeral, ...(signal === undefined ? {} : { signal }) });
-  }
-
-  function lockOnce(need: LockNeed, options: SessionLockOptions): Promise<void> {
+    const options = { timeoutMs, ephemeral, ...(signal === undefined ? {} : { signal }) };
     const name = nameOfLock(need, options);
     const known = locks.get(name);
-    if (known !== undefined) return known;
-    const taken = need.type === 'PrefixLock' ? lockBucketToRead(need, options) : lock(need, options);
+    if (known !== undefined) return known.then(() => undefined);
+    const taken = lockToRead(ask, need, options);
     locks.set(name, taken);
     taken.catch(() => locks.delete(name));
     return taken;
+  }
+
+  async function lockToRead(
+    read: AskInSession,
+    need: LockNeed,
+    options: SessionLockOptions,
+  ): Promise<CarriedRead | undefined> {
+    if (read.type === 'Get' && read.mode === undefined) return lockAndGet(need, options);
+    await (need.type === 'PrefixLock' ? lockBucketToRead(need, options) : lock(need, options));
+    return undefined;
+  }
+
+  /** Resolves with undefined if the node has only locked the key, as an older one does, or if its get must be retried. */
+  async function lockAndGet(need: LockNeed, options: SessionLockOptions): Promise<CarriedRead | undefined> {
+    const ask = {
+      type: 'LockInTransaction',
+      need,
+      leaseMs: 0,
+      readsValue: true,
+      ...spaceOf(options),
+    } as const;
+    const {
+      answer: { read },
+      endpoint,
+    } = await changeLock(ask, SessionCode.locked, options);
+    return read === undefined || read.code === SessionCode.mustRetry
+      ? undefined
+      : { type: 'Answered', answer: read, endpoint };
   }
 
   /**
@@ -182,16 +220,17 @@ export function createSession(context: SessionContext): Session {
     ask: SessionLockRequest,
     done: SessionCode,
     options: CallOptions | undefined,
-  ): Promise<void> {
+  ): Promise<Settled<SessionLockRequest>> {
     const settled = await persist(sessionPort, ask, callOptions(options));
     if (settled.answer.code !== done) throw unexpectedAnswer(ask, settled);
+    return settled;
   }
 
   async function commit(options?: CallOptions): Promise<void> {
     let ask: EndRequest = { type: 'Commit', handle };
-    if (state === 'committed' || state === 'unknown')
-      throw afterPossibleEffect(failure(ask, 'aborted', OVER[state]));
-    if (state !== 'open') throw failure(ask, 'aborted', OVER[state]);
+    if (session.state === 'committed' || session.state === 'unknown')
+      throw afterPossibleEffect(failure(ask, 'aborted', OVER[session.state]));
+    if (session.state !== 'open') throw failure(ask, 'aborted', OVER[session.state]);
     const doubtful = sessionPort.writeInDoubt();
     if (doubtful !== undefined) {
       await rollback(options).catch(onBackgroundError);
@@ -203,7 +242,7 @@ export function createSession(context: SessionContext): Session {
     /** The reason why a node could not decide the commit; undefined until a node has answered. */
     let undecided: string | undefined;
     // From here on the commit may have taken effect, until a node reports its outcome.
-    state = 'unknown';
+    session.state = 'unknown';
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const leftMs = Math.max(1, deadline - performance.now());
       const policy = { timeoutMs: leftMs, near, ...(signal === undefined ? {} : { signal }) };
@@ -217,12 +256,12 @@ export function createSession(context: SessionContext): Session {
       const { code, anchorKey, reason, refusal } = settled.answer;
       switch (code) {
         case SessionCode.committed:
-          state = 'committed';
-          commitTimestamp = settled.answer.commitTimestamp;
+          session.state = 'committed';
+          session.commitTimestamp = settled.answer.commitTimestamp;
           return;
         case SessionCode.aborted:
         case SessionCode.rolledBack:
-          state = 'aborted';
+          session.state = 'aborted';
           throw failure(ask, 'aborted', reason ?? 'the transaction was aborted', refusal);
         case SessionCode.mustRetry:
           if (anchorKey !== undefined) ask = { ...ask, anchorKey };
@@ -238,20 +277,20 @@ export function createSession(context: SessionContext): Session {
   }
 
   async function rollback(options?: CallOptions): Promise<boolean> {
-    if (state === 'rolledBack' || state === 'aborted') return true;
-    if (state === 'committed') return false;
-    const wasOpen = state === 'open';
+    if (session.state === 'rolledBack' || session.state === 'aborted') return true;
+    if (session.state === 'committed') return false;
+    const wasOpen = session.state === 'open';
     const ask: EndRequest = { type: 'Rollback', handle };
-    if (wasOpen) state = 'rolledBack';
+    if (wasOpen) session.state = 'rolledBack';
     const settled = await persist(port, ask, { ...callOptions(options), near });
     switch (settled.answer.code) {
       case SessionCode.committed:
-        state = 'committed';
-        commitTimestamp = settled.answer.commitTimestamp;
+        session.state = 'committed';
+        session.commitTimestamp = settled.answer.commitTimestamp;
         return false;
       case SessionCode.rolledBack:
       case SessionCode.aborted:
-        state = 'rolledBack';
+        session.state = 'rolledBack';
         return true;
       default:
         // The node no longer knows the session. No commit was attempted, so it counts as rolled back.
@@ -261,15 +300,11 @@ export function createSession(context: SessionContext): Session {
   }
 
   const keys = keysOf(createKeys(sessionPort, context.timeoutMs), context.signal);
-  return {
-    ...keys,
+  // Its fields are no getters. V8 allocates those in its old generation, where they keep the whole session until a full collection.
+  const session: Session & Outcome = {
     id: handle.id,
-    get state() {
-      return state;
-    },
-    get commitTimestamp() {
-      return commitTimestamp;
-    },
+    state: 'open',
+    commitTimestamp: undefined,
     setAll: (items, options) => setAll(keys, () => rollback().catch(onBackgroundError), items, options),
     lock: (key, options = {}) => lock({ type: 'KeyLock', key }, options),
     lockBucket: (prefix, options = {}) => lock({ type: 'PrefixLock', prefix }, options),
@@ -284,12 +319,14 @@ export function createSession(context: SessionContext): Session {
     commit,
     rollback: (options) =>
       rollback(options).catch((error: unknown) => {
-        throw state === 'unknown' ? afterPossibleEffect(error) : error;
+        throw session.state === 'unknown' ? afterPossibleEffect(error) : error;
       }),
     async [Symbol.asyncDispose]() {
-      if (state === 'open') await rollback().catch(onBackgroundError);
+      if (session.state === 'open') await rollback().catch(onBackgroundError);
     },
+    ...keys,
   };
+  return session;
 }
 
 function failure(

@@ -30,6 +30,7 @@ import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
 import { SHARING_BY_TEST } from './bugs/sharing.js';
 import { LEAN_SEEDS } from './bugs/lean-seeds.js';
 import { OUTPUTS } from './bugs/outputs.js';
+import { CLIENT_CALLS } from './bugs/client-calls.js';
 import { OVERLOAD } from './bugs/overload.js';
 import { SETTLING_BY_TEST } from './bugs/settling.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
@@ -59,6 +60,7 @@ const ALL = [
     AGEING,
     APPEND_QUORUM,
     CHAINS,
+    CLIENT_CALLS,
     HEALTH,
     COMPARISONS,
     DIFFERENCES_BY_TEST,
