@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ScriptCode, type NodeOptions } from '../../../core/index.js';
+import { claimedKey } from '../../../core/actors/scripts/key-queue.js';
 import type { RunAnswer } from '../../../core/transactions/calls.js';
 import { Driver } from './driver.js';
 import { get, limited, set, textOf, type InFlight } from './support.js';
@@ -118,12 +119,16 @@ describe('scripts of one node on the same key', () => {
 
     askTogether(driver, node, [reading(A), reading(B)]);
 
-    expect(cluster.node(node).state.scripts?.claims.size).toBe(2);
+    expect([A, B, C].map((key) => claimedKey(cluster.node(node).state.scripts!, [key]))).toEqual([
+      A,
+      B,
+      undefined,
+    ]);
   });
 
   it('run at once when the one before them has written nothing', () => {
     const { driver, cluster, node } = start();
-    const once = script(`let x = get "${A}" if x == "10" then set "${A}" "taken" end`);
+    const once = script(`let x = get "${A}" if x == "10" then set "${A}" "taken" ex 60000 end`);
     const isRead = ({ message }: InFlight) => message.type === 'Forward' && message.operation.type === 'Get';
     const reads: InFlight[] = [];
 
