@@ -23,6 +23,7 @@ import { STORE_READERS } from './bugs/store-readers.js';
 import { REPLICATED_READERS } from './bugs/replicated-readers.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
+import { MEMBERS_BY_TEST } from './bugs/members.js';
 import { MEMORY_BY_TEST } from './bugs/memory.js';
 import { APPEND_QUORUM } from './bugs/append-quorum.js';
 import { HEALTH } from './bugs/health.js';
@@ -70,6 +71,7 @@ const ALL = [
     GUESSES,
     LASTING,
     MACHINE_CHECKS,
+    MEMBERS_BY_TEST,
     MEMORY_BY_TEST,
     ONE_ROUND_BY_TEST,
     SHARING_BY_TEST,
