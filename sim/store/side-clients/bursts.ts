@@ -19,7 +19,7 @@ const TRANSACTIONS_PER_ROUND = 2;
 
 /** An operator divides this bucket in scenarios with ranges. */
 export const BURST_BUCKET: Bucket = {
-  name: 'burst-0',
+  name: 'wave-0',
   keys: Array.from({ length: KEYS }, (_, number) => keyOf(0, number)).sort(),
 };
 
@@ -46,8 +46,9 @@ export const bursts: SideClient = {
   },
 };
 
+/** With two or three partitions, neighbouring buckets of this name are in different ones. */
 function keyOf(bucket: number, number: number): string {
-  return `burst-${bucket}/${number}`;
+  return `wave-${bucket}/${number}`;
 }
 
 /** Keys in two or three buckets. */

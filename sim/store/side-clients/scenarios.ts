@@ -29,20 +29,29 @@ export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
   const oneIn = settings.ranges === undefined ? ONE_IN : WITH_RANGES_ONE_IN;
   const mayHaveDiaries = settings.threads === undefined && settings.entities !== true;
   const isChosen = (name: SideClientName): boolean =>
+    name !== 'bursts' &&
     (name !== 'diaries' || mayHaveDiaries) &&
     drawBelow(streamOf(seed, 'size', `side client ${name}`), oneIn, 0) === 0;
   // Only observers can tell whether a read lacks a commit of several partitions. Only in bursts do many transactions share one.
   const isNeeded = (name: SideClientName): boolean =>
-    settings.partitions > 1 && (name === 'observers' || (name === 'bursts' && mayShareCommits(settings)));
+    settings.partitions > 1 && (name === 'observers' || (name === 'bursts' && needsBursts(settings)));
   return addSideClients(
     scenario,
     SIDE_CLIENT_NAMES.filter((name) => isNeeded(name) || isChosen(name)),
   );
 }
 
-function mayShareCommits({ transactions, node }: KeyValueSettings): boolean {
-  return transactions !== undefined && node.oneRoundCommits === 1 && node.maxJoinedWrites > 1;
+/** Bursts take much time, so only the scenarios that are about transactions or key ranges get them, if their nodes can share commits. */
+function needsBursts({ transactions, ranges, node }: KeyValueSettings): boolean {
+  return (transactions ?? ranges) !== undefined && node.oneRoundCommits === 1 && node.maxJoinedWrites > 1;
 }
+
+/** Most storms draw one of these limits so small that it would refuse a burst. */
+const ROOM_FOR_BURSTS: Partial<NodeSettings> = {
+  maxConcurrentScripts: 0,
+  maxScripts: 10_000,
+  maxUnsettledTransactions: 16_384,
+};
 
 export function addSideClients(
   scenario: KeyValueScenario,
@@ -60,13 +69,16 @@ export function addSideClients(
   const joining = sideClients.includes('pairs') && {
     maxJoinedWrites: Math.max(node.maxJoinedWrites ?? 1, 4),
   };
-  const labelled = sideClients.includes('bursts') && { transactionOriginTags: 1 };
+  const bursting = sideClients.includes('bursts') && {
+    transactionOriginTags: 1,
+    ...(sizesOf(seed)('room for bursts', [true, true, false]) && ROOM_FOR_BURSTS),
+  };
   return {
     ...scenario,
     settings: {
       ...settings,
       sideClients: [...known, ...added],
-      node: { ...node, ...roomy, ...joining, ...labelled },
+      node: { ...node, ...roomy, ...joining, ...bursting },
       ...(joining && { partitions: Math.max(settings.partitions, 2) }),
       ...(ranges && { ranges: added.reduce((all, name) => withSplitBucket(scenario, all, name), ranges) }),
     },

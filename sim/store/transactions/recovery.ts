@@ -66,5 +66,7 @@ export function disturbCommits(storm: KeyValueScenario): KeyValueScenario {
   const disturbed = addMessageFaults(withCrashes(busy, 6 * PACE_MS), ['transaction'], 0.6);
   // A late message does most harm if its receiver has forgotten the transaction.
   const window = pick('short retry window', [undefined, undefined, 6, 12]);
-  return window === undefined ? disturbed : withTinyLimit(disturbed, 'retryWindow', window);
+  const forgetful = window === undefined ? disturbed : withTinyLimit(disturbed, 'retryWindow', window);
+  if (!pick('little room for sharing', [false, false, true])) return forgetful;
+  return withTinyLimit(withTinyLimit(forgetful, 'sharedCommitParts', 3), 'rememberedWriteBytes', 600);
 }
