@@ -137,7 +137,9 @@ describe('scripts of one node on the same key', () => {
       node,
       Array.from({ length: 6 }, () => once),
     );
-    cluster.settle((one) => !isRead(one) || reads.push(one) === 1);
+    // The replica of the node stays behind, so no script can guess.
+    const isForReplica = ({ to, message }: InFlight) => to === node && message.type === 'Group';
+    cluster.pass(150, (one) => !isForReplica(one) && (!isRead(one) || reads.push(one) === 1));
 
     // The second script has had its read, and the other four wait for theirs together.
     expect(reads).toHaveLength(5);
