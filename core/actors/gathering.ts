@@ -43,7 +43,7 @@ export interface Joining<Item> {
 
 /** What an owner's rounds are like. */
 export interface Pace {
-  /** The wait for the first answer of a round, as a multiple of `joinWaitMs`. */
+  /** The longest wait for the answers of a round, as a multiple of `joinWaitMs`. */
   readonly patience: number;
   /** Whether a round is followed by lingering even if nothing waits yet. That pays if a round costs much more than an item. */
   readonly alwaysLingers: boolean;
@@ -131,7 +131,7 @@ type Wait = Pick<Joining<unknown>, 'until' | 'expected'>;
 
 /**
  * The new end of the wait after an answer. The answer that leaves almost no item unanswered starts a short wait for the answered
- * clients to write again (lingering). After any other, the rest of the round may take as long again, or `joinWaitMs`.
+ * clients to write again (lingering). Other answers change nothing.
  */
 function waitAfterAnswer(
   { now, options }: Turn,
@@ -141,15 +141,13 @@ function waitAfterAnswer(
   peak: number,
 ): Wait {
   if (joining.expected > 0) return joining;
-  const { waiting, sentAt, until } = joining;
+  const { waiting, sentAt } = joining;
   const { joinWaitMs, maxJoinedWrites } = options;
-  const roundMs = now.monotonic - sentAt;
   const isRoundOver = unanswered < Math.min(FEW_ITEMS, maxJoinedWrites / 4);
   const lingers = isRoundOver && (alwaysLingers || waiting.length > 0);
   const expected = lingers ? expectedItems(peak, maxJoinedWrites) : 0;
-  if (expected === 0)
-    return { until: monotonicMs(Math.min(until, now.monotonic + Math.max(roundMs, joinWaitMs))), expected };
-  const lingerMs = Math.min(Math.floor(roundMs / 2), joinWaitMs);
+  if (expected === 0) return joining;
+  const lingerMs = Math.min(Math.floor((now.monotonic - sentAt) / 2), joinWaitMs);
   return { until: monotonicMs(now.monotonic + lingerMs), expected };
 }
 

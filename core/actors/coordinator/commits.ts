@@ -92,7 +92,7 @@ function step(
   running: RunningCommit,
   change: (opened: OneRoundTurn) => void,
 ): void {
-  const { callers, countedSince } = running;
+  const { callers } = running;
   const opened = openOneRound(running.commit, turn.now.monotonic);
   change(opened);
   const { commit, effects } = opened;
@@ -103,13 +103,11 @@ function step(
     else if (effect.type === 'Settled')
       finishLater(turn, own, { type: 'Finish', group: effect.group, transaction });
   }
-  let ended = 0;
-  for (const effect of effects) {
-    if (effect.type !== 'Ended') continue;
-    tell(turn, own, callers, effect);
-    ended += 1;
-  }
-  if (ended > 0) noteAnswered(turn, own, PACE, countedSince, ended);
+  for (const effect of effects) if (effect.type === 'Ended') tell(turn, own, callers, effect);
+  // Members that are left after the first results wait for a slow partition, and the next commit must not wait for them.
+  const isRoundOver = effects.some(({ type }) => type === 'Ended');
+  if (isRoundOver) noteAnswered(turn, own, PACE, running.countedSince, callers.length);
+  const countedSince = isRoundOver ? undefined : running.countedSince;
   if (effects.at(-1)?.type === 'Gone') return void (own.commits = radixDelete(own.commits, number));
   const wakeAt = wakeAtOf(commit, turn.now.monotonic);
   if (wakeAt !== running.wakeAt) setAlarm(own, number, wakeAt);

@@ -61,7 +61,7 @@ export interface RunningCommit {
   readonly commit: OneRoundCommit;
   /** For each member, its `Committer.caller`. */
   readonly callers: readonly Committer['caller'][];
-  /** As in the gateway's requests. Undefined for a member that did not wait for others. */
+  /** As in the gateway's requests. Undefined if no transaction waits for this commit. */
   readonly countedSince: MonotonicMs | undefined;
   /** The time of its newest alarm. */
   readonly wakeAt: number | undefined;

@@ -2,7 +2,7 @@
  * The coordinator of a one-round commit, which has one member or several (`operations/members.ts`).
  *
  * Each participant goes its own way: it gets a `Prepare`, is probed if that fails, and gets a `Settle` when its members are decided
- * (`votes.ts`). No step waits for all participants, so one that does not answer delays only its own members.
+ * (`votes.ts`). The members wait only briefly for all participants, so one that does not answer holds up only its own members.
  */
 
 import { assert } from '../../machine/assert.js';
@@ -31,7 +31,10 @@ import {
   type Voter,
 } from './state.js';
 
-/** How long the write intents of decided members wait for the votes on other members, so that one `Settle` serves all. */
+/**
+ * How long after the first answer the members wait for the partitions of others. If all get their results at once, their answers
+ * share a packet, their clients return together, and one `Settle` serves all.
+ */
 const SLOW_MS = 50;
 
 /** A participant's answer. */
@@ -50,7 +53,7 @@ export function startOneRound(turn: OneRoundTurn): void {
 /** The participant at this place has answered its request. */
 export function voterAnswered(turn: OneRoundTurn, place: number, heard: Heard): void {
   const { commit } = turn;
-  const { request, retryAt, numbers } = commit.voters[place] as Voter;
+  const { request, retryAt } = commit.voters[place] as Voter;
   assert(
     request !== undefined && retryAt === undefined,
     () => `a participant of ${commit.transaction} answers, although it was not asked`,
@@ -59,8 +62,7 @@ export function voterAnswered(turn: OneRoundTurn, place: number, heard: Heard): 
   if (request === 'Prepare') prepared(turn, place, outcome, heard);
   else if (request === 'Settle') settled(turn, place, outcome, heard);
   else probed(turn, place, outcome, heard);
-  for (const number of numbers)
-    if (commit.results[number - 1] === undefined) conclude(turn, commit.members[number - 1] as Member);
+  if (commit.members.length > 1) commit.slowAt ??= monotonicMs(turn.now + SLOW_MS);
   advance(turn);
 }
 
@@ -161,9 +163,12 @@ export function oneRoundDue(turn: OneRoundTurn): void {
   advance(turn);
 }
 
-/** Sends the next request to each participant that needs one. Ends the commit if none has any. */
+/** Reports the new results, and sends the next request to each participant that needs one. Ends the commit if none has any. */
 function advance(turn: OneRoundTurn): void {
   const { commit, effects } = turn;
+  if (!isSlow(turn) && !commit.voters.every(({ isTried }) => isTried)) return;
+  for (const member of commit.members)
+    if (commit.results[member.number - 1] === undefined) conclude(turn, member);
   for (let place = 0; place < commit.voters.length; place += 1) advanceVoter(turn, place);
   if (commit.voters.some(({ request }) => request !== undefined)) return;
   assert(
@@ -179,12 +184,16 @@ function advance(turn: OneRoundTurn): void {
   effects.push({ type: 'Gone' });
 }
 
+function isSlow({ commit, now }: OneRoundTurn): boolean {
+  return now >= (commit.slowAt ?? Number.POSITIVE_INFINITY);
+}
+
 function isCommit(result: Result | undefined): boolean {
   return result !== 'unknown' && result?.type === 'Commit';
 }
 
 function advanceVoter(turn: OneRoundTurn, place: number): void {
-  const { commit, now } = turn;
+  const { commit } = turn;
   const voter = commit.voters[place] as Voter;
   const { request, retryAt, vote } = voter;
   if (!isAsked(voter) || request === 'Settle' || (request !== undefined && retryAt === undefined)) return;
@@ -197,8 +206,7 @@ function advanceVoter(turn: OneRoundTurn, place: number): void {
   if (request !== undefined && open > 0) return;
   if (request !== undefined) changeVoter(turn, place, { request: undefined, retryAt: undefined });
   const hasNews = decided > voter.settled && (vote === undefined || vote.code === TransactionCode.prepared);
-  if (hasNews && open > 0) commit.slowAt ??= monotonicMs(now + SLOW_MS);
-  if (hasNews && (open === 0 || now >= (commit.slowAt as number))) ask(turn, place, 'Settle', 0);
+  if (hasNews && (open === 0 || isSlow(turn))) ask(turn, place, 'Settle', 0);
   else if (open > 0 && commit.lost > voter.heardAfter && needsRecount(commit, voter))
     ask(turn, place, 'Recount', 0);
 }

@@ -30,7 +30,7 @@ export interface OneRoundCommit {
   readonly hasSession: boolean;
   /** How many participants were found without a record. */
   readonly lost: number;
-  /** From this time on, a participant gets the decisions that are known, although others of its members wait for a vote. */
+  /** From this time on, members get their results and are settled, although others still wait for a vote. */
   readonly slowAt: MonotonicMs | undefined;
 }
 

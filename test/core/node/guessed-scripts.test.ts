@@ -153,7 +153,7 @@ describe('scripts of one node on the same key', () => {
       setAll('2', A, B),
       setAll('3', B, keyOf(4)),
     ]);
-    cluster.pass(50, withoutAppendsOf(3));
+    cluster.pass(100, withoutAppendsOf(3));
     const early = codesOf(answers);
     cluster.pass(400, withoutAppendsOf(3));
 

@@ -245,15 +245,13 @@ describe('a partition that commits nothing', () => {
   ];
   const both = [setAll('new', ...stuck), setAll('new', ...free)];
 
-  it('delays neither the answer nor the versions of a member that does not touch it', () => {
+  it('holds up the answer and the versions of a member that does not touch it only briefly', () => {
     const driver = new Driver(3);
 
     const answers = askTogether(driver, 1, both);
-    driver.cluster.settle(withoutAppendsOf(3));
-    const atOnce = codesOf(answers);
     driver.cluster.pass(100, withoutAppendsOf(3));
 
-    expect([atOnce, sizesIn(driver, 1)]).toEqual([[undefined, SET], [2]]);
+    expect([codesOf(answers), sizesIn(driver, 1)]).toEqual([[undefined, SET], [2]]);
     expect([1, 2].map((group) => transactionsIn(driver, group).intents.size)).toEqual([1, 0]);
   });
 
@@ -294,7 +292,7 @@ describe('a partition that commits nothing', () => {
     driver.cluster.settle(withoutAppendsOf(3));
 
     const next = askTogether(driver, 1, pairs(1, 5));
-    driver.cluster.pass(40, withoutAppendsOf(3));
+    driver.cluster.pass(90, withoutAppendsOf(3));
 
     expect(codesOf(next)).toEqual([SET]);
   });

@@ -97,7 +97,7 @@ export const SHARING_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'settle-waits-for-all-members',
       'decided members keep their write intents until a stuck partition has voted on the others',
-      edit(COORDINATOR, '(open === 0 || now >= (commit.slowAt as number))', 'open === 0'),
+      edit(COORDINATOR, '(open === 0 || isSlow(turn))', 'open === 0'),
     ),
     bug(
       'resolver-ignores-needed-member',
@@ -108,9 +108,9 @@ export const SHARING_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
       'stuck-member-holds-next-commit',
       'the next commit waits long for members whose partition does not answer',
       edit(
-        'core/actors/gathering.ts',
-        'Math.min(until, now.monotonic + Math.max(roundMs, joinWaitMs))',
-        'until',
+        'core/actors/coordinator/commits.ts',
+        'running.countedSince, callers.length',
+        'running.countedSince, 1',
       ),
     ),
   ],
