@@ -30,7 +30,7 @@ export const MEMBERS_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'member-settled-with-all',
       'a member is not settled while another waits for a vote',
-      edit(COORDINATOR, '(open === 0 || now >= (commit.slowAt as number))', 'open === 0'),
+      edit(COORDINATOR, '(open === 0 || isSlow(turn))', 'open === 0'),
     ),
     bug(
       'member-settles-others',
