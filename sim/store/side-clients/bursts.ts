@@ -20,7 +20,7 @@ const TRANSACTIONS_PER_ROUND = 2;
 /** An operator divides this bucket in scenarios with ranges. */
 export const BURST_BUCKET: Bucket = {
   name: 'wave-0',
-  keys: Array.from({ length: KEYS }, (_, number) => keyOf(0, number)).sort(),
+  keys: Array.from({ length: KEYS }, (_, number) => keyOf(0, number)).sort((a, b) => (a < b ? -1 : 1)),
 };
 
 export const bursts: SideClient = {

@@ -214,7 +214,7 @@ export function* transactInSession(
   }
   if (company !== undefined) yield* company.beforeCommit;
   let answer = yield* callSession({ type: 'CommitTransaction', handle });
-  const [anchorKey] = writes.map(({ key }) => key).sort();
+  const [anchorKey] = writes.map(({ key }) => key).sort((a, b) => (a < b ? -1 : 1));
   const isKnown = answer?.code === SessionCode.aborted || answer?.code === SessionCode.committed;
   if (company !== undefined && !isKnown && anchorKey !== undefined)
     answer = yield* callSession({ type: 'CommitTransaction', handle, anchorKey });

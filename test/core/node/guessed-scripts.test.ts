@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ScriptCode, type NodeOptions } from '../../../core/index.js';
 import { claimedKey } from '../../../core/actors/scripts/key-queue.js';
+import { NO_SCRIPTS } from '../../../core/actors/scripts/state.js';
 import type { RunAnswer } from '../../../core/transactions/calls.js';
 import { Driver } from './driver.js';
 import { get, limited, set, textOf, type InFlight } from './support.js';
@@ -119,11 +120,9 @@ describe('scripts of one node on the same key', () => {
 
     askTogether(driver, node, [reading(A), reading(B)]);
 
-    expect([A, B, C].map((key) => claimedKey(cluster.node(node).state.scripts!, [key]))).toEqual([
-      A,
-      B,
-      undefined,
-    ]);
+    expect([A, B, C].map((key) => claimedKey(cluster.node(node).state.scripts ?? NO_SCRIPTS, [key]))).toEqual(
+      [A, B, undefined],
+    );
   });
 
   it('run at once when the one before them has written nothing', () => {

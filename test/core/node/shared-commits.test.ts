@@ -88,7 +88,7 @@ describe('transactions that are ready together', () => {
     askTogether(driver, 1, [...pairs(2), setAll('x'.repeat(9_000), ...pair(2))]);
     driver.cluster.pass(100);
 
-    expect(sizesIn(driver, 1).toSorted()).toEqual([1, 2]);
+    expect(sizesIn(driver, 1).toSorted((a, b) => a - b)).toEqual([1, 2]);
   });
 
   it('give each key the time to live of its own member', () => {
@@ -226,8 +226,8 @@ describe('a session that is a member', () => {
     driver.cluster.restart(1);
     driver.cluster.pass(3_000);
     const again = askTogether(driver, 1, [
-      commit(ids[0]!, first?.anchorKey),
-      commit(ids[1]!, second?.anchorKey),
+      commit(ids[0], first?.anchorKey),
+      commit(ids[1], second?.anchorKey),
     ]);
     driver.cluster.pass(100);
 
@@ -278,7 +278,7 @@ describe('a partition that commits nothing', () => {
     askTogether(driver, node, both);
     cluster.settle(isHeard);
 
-    cluster.ask(reader, 1, get(free[0]!));
+    cluster.ask(reader, 1, get(free[0]));
     cluster.pass(100, (one) => isHeard(one) && isAsked(one));
 
     expect(textOf(cluster.node(reader).answers.get(1))).toBe('new');
@@ -299,14 +299,14 @@ describe('a partition that commits nothing', () => {
 
   it('does not keep a key alive whose member is settled', () => {
     const driver = new Driver(3);
-    driver.plain(1, setFor(600, stuck[0]!));
+    driver.plain(1, setFor(600, stuck[0]));
     const leased = script(`set "${free[0]}" "new" ex 100 set "${free[1]}" "new"`);
 
-    askTogether(driver, 1, [both[0]!, leased]);
+    askTogether(driver, 1, [both[0], leased]);
     driver.cluster.pass(500, withoutAppendsOf(3));
     driver.cluster.pass(1_000);
 
-    expect([free[0]!, stuck[0]!].map((key) => textOf(driver.plain(1, get(key))))).toEqual([null, 'new']);
+    expect([free[0], stuck[0]].map((key) => textOf(driver.plain(1, get(key))))).toEqual([null, 'new']);
   });
 });
 
