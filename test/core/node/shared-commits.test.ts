@@ -225,10 +225,11 @@ describe('a session that is a member', () => {
 
     driver.cluster.restart(1);
     driver.cluster.pass(3_000);
-    const again = askTogether(driver, 1, [
-      commit(ids[0], first?.anchorKey),
-      commit(ids[1], second?.anchorKey),
-    ]);
+    const again = askTogether(
+      driver,
+      1,
+      ids.map((id, i) => commit(id, [first, second][i]?.anchorKey)),
+    );
     driver.cluster.pass(100);
 
     expect(again()).toMatchObject([
@@ -239,11 +240,9 @@ describe('a session that is a member', () => {
 });
 
 describe('a partition that commits nothing', () => {
-  const [stuck, free] = [
-    [keyOf(1, 0), keyOf(3, 0)],
-    [keyOf(1, 1), keyOf(2, 1)],
-  ];
-  const both = [setAll('new', ...stuck), setAll('new', ...free)];
+  const stuck = [keyOf(1, 0), keyOf(3, 0)] as const;
+  const free = pair(1);
+  const both = [setAll('new', ...stuck), setAll('new', ...free)] as const;
 
   it('holds up the answer and the versions of a member that does not touch it only briefly', () => {
     const driver = new Driver(3);
