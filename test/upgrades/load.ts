@@ -68,6 +68,16 @@ export async function startLoad(endpoints: readonly string[], sessions: BeginOpt
       );
       transactions += 1;
     },
+    // These share their commits once the upgrade is finalized. The previous release would misread such a commit.
+    (client, round) =>
+      Promise.all(
+        Array.from({ length: 8 }, async (_, i) => {
+          const [a, b] = [`left/pair-${i}`, `right/pair-${i}`];
+          const script = 'let x = get @a let y = get @b set @a @round set @b @round';
+          await (drained ?? client).script(script).run({ a, b, round });
+          for (const key of [a, b]) keys.set(key, `${round}`);
+        }),
+      ),
     // The client joins these, also for nodes of a release that lacks the route.
     (client, round) =>
       Promise.all(

@@ -119,6 +119,13 @@ long.it.each([1, 2, 8] as const)(
     await load.rounds(10);
     expect(await metricsOf(cluster, 4)).toContain('wavetank_upgrade_pending 0');
     await entities?.expectFinalized(endpoints);
+    const metrics = (await Promise.all(NODES.map((node) => metricsOf(cluster, node)))).join('');
+    const total = (name: string): number =>
+      [...metrics.matchAll(new RegExp(`^wavetank_commit_members_${name} (\\d+)`, 'gm'))].reduce(
+        (sum, [, count]) => sum + Number(count),
+        0,
+      );
+    expect(total('sum'), 'no transactions have shared a commit').toBeGreaterThan(total('count'));
 
     start(5, release);
     await cluster.kill(4);
