@@ -12,7 +12,7 @@ import { persist } from './retry-policy.js';
 import { textOf } from './values.js';
 import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 
-/** Values by name, with or without the `@`. In the script they are text. */
+/** Values by name, with or without the `@`. In the script they are text. A `null` counts as not given. */
 export type ScriptParameters = Readonly<Record<string, string | number | bigint | boolean | null>>;
 
 /** The options of `script.run`. */

@@ -66,13 +66,13 @@ export function createTransactionMetrics(now: () => number): TransactionMetrics 
       return [
         {
           name: 'wavetank_transactions_total',
-          help: 'Transactions that clients of this node began, by how they ended.',
+          help: 'Sessions that clients of this node began, by how they ended. Scripts are not counted.',
           type: 'counter',
           samples: [...counts].map(([outcome, value]) => ({ labels: { outcome }, value })),
         },
         {
           name: 'wavetank_transaction_duration_seconds',
-          help: 'Time from the begin of a transaction to its commit, abort or rollback.',
+          help: 'Time from the begin of a session to its commit, abort or rollback.',
           type: 'histogram',
           samples: durations.samples({}),
         },
