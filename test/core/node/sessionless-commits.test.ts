@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { compareTimestamps } from '../../../core/clock/hybrid-clock.js';
+import { compareTimestamps, ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { ScriptCode, type KeyValueOutcome } from '../../../core/index.js';
 import { utf8Bytes } from '../../../core/data/utf8.js';
 import type { RunAnswer } from '../../../core/transactions/calls.js';
@@ -32,6 +32,12 @@ const textsOf = (driver: Driver, ...keys: string[]) => keys.map((key) => textOf(
 
 /** A node that does not lead the group. */
 const followerOf = ({ cluster }: Driver, group: number) => (cluster.leader(group).id % 3) + 1;
+
+/** The scripts of one node take turns on a key, so only those of another node meet their write intents. */
+const otherThan = (node: number) => (node % 3) + 1;
+
+const hasBegunSession = ({ cluster }: Driver, node: number) =>
+  compareTimestamps(cluster.node(node).state.coordination?.lastName ?? ZERO_TIMESTAMP, ZERO_TIMESTAMP) > 0;
 
 const forwards =
   (type: string, group: number) =>
@@ -67,7 +73,8 @@ it.each([
 
   const { coordination, scripts } = driver.cluster.node(1).state;
   expect([ScriptCode.set, ScriptCode.doesNotExist]).toContain(code);
-  expect(coordination).toBeUndefined();
+  expect(hasBegunSession(driver, 1)).toBe(false);
+  expect(coordination?.commits.root).toBeUndefined();
   expect(scripts).toMatchObject({ count: 0, unfinished: [], commits: { root: undefined } });
   for (const group of [1, 2, 3, 4])
     expect(recordsOf(driver, group)).toMatchObject({ open: { size: 0 }, prepared: { size: 0 } });
@@ -129,7 +136,7 @@ it.each([C, `${A}/c`])(
   'a script that only sets keys waits for a write intent, without a session: %s',
   (other) => {
     const driver = new Driver(3, { oneRoundCommits: 0 });
-    const node = followerOf(driver, 2);
+    const node = otherThan(followerOf(driver, 2));
     let second: () => RunAnswer | undefined = () => undefined;
 
     interrupt(driver, `set "${A}" "1" set "${B}" "1"`, 'CommitAtOnce', 2, () => {
@@ -139,21 +146,21 @@ it.each([C, `${A}/c`])(
 
     expect(second()?.code).toBe(ScriptCode.set);
     expect(textsOf(driver, A, B, other)).toEqual(['2', '1', '2']);
-    expect(driver.cluster.node(node).state.coordination).toBeUndefined();
+    expect(hasBegunSession(driver, node)).toBe(false);
   },
 );
 
 it('two scripts that meet the write intents of each other both commit', () => {
   const driver = new Driver(3);
 
-  const answers = [`set "${A}" "1" set "${B}" "1"`, `set "${B}" "2" set "${A}" "2"`].map((source) =>
-    start(driver, 1, source),
+  const answers = [`set "${A}" "1" set "${B}" "1"`, `set "${B}" "2" set "${A}" "2"`].map((source, i) =>
+    start(driver, i + 1, source),
   );
   driver.cluster.pass(1_000);
 
   expect(answers.map((answer) => answer()?.code)).toEqual([ScriptCode.set, ScriptCode.set]);
   expect(new Set(textsOf(driver, A, B)).size).toBe(1);
-  expect(driver.cluster.node(1).state.coordination).toBeUndefined();
+  expect([1, 2].map((node) => hasBegunSession(driver, node))).toEqual([false, false]);
 });
 
 it('nobody asks for the decision of a young transaction that is only in the way of another', () => {
@@ -164,7 +171,9 @@ it('nobody asks for the decision of a young transaction that is only in the way 
     return !forwards('CommitAtOnce', 2)(one);
   };
   const node = followerOf(driver, 2);
-  for (const other of [B, C]) start(driver, node, `set "${A}" "1" set "${other}" "1"`);
+  start(driver, node, `set "${A}" "1" set "${B}" "1"`);
+  driver.cluster.settle(isNoCommit);
+  start(driver, otherThan(node), `set "${A}" "1" set "${C}" "1"`);
 
   driver.cluster.pass(150, isNoCommit);
   const early = asked.length;
@@ -180,10 +189,10 @@ it('a script goes on in a session when a write intent stays', () => {
   const isNoCommit = (one: InFlight) => !forwards('CommitAtOnce', 2)(one);
   driver.cluster.settle(isNoCommit);
 
-  start(driver, node, `set "${A}" "2" set "${C}" "2"`);
+  start(driver, otherThan(node), `set "${A}" "2" set "${C}" "2"`);
   driver.cluster.pass(1_500, isNoCommit);
 
-  expect(driver.cluster.node(node).state.coordination?.sessionCount).toBe(1);
+  expect(driver.cluster.node(otherThan(node)).state.coordination?.sessionCount).toBe(1);
 });
 
 it('the record stays open while a partition has not settled, and the intent resolver ends both', () => {

@@ -57,7 +57,7 @@ it('a script that reads fixed keys of one partition needs no session either', ()
   expect(driver.cluster.node(1).state.coordination).toBeUndefined();
 });
 
-it('a script whose read was overwritten runs again with locks', () => {
+it('two scripts that increment one key both count', () => {
   const driver = new Driver(1);
   driver.plain(1, set('x/n', '0'));
 
@@ -76,16 +76,22 @@ it('a script that writes nothing does not return what it has read of two differe
   const source =
     'let a = get "x/a" let b = get "x/b" if a == "never" then set "x/a" "" end return concat(a, b)';
   const answers = start(driver, followerOf(driver), source);
+  const isValidation = ({ message }: InFlight) => message.type === 'Forward';
+  const validation = cluster.network.filter(isValidation);
+  cluster.settle((one) => !isValidation(one));
+
+  // The guess becomes wrong, so the script reads both keys.
+  driver.run(leader, 'set "x/a" "mid" set "x/b" "mid"');
+  cluster.network.push(...validation);
+  const late: InFlight[] = [];
   const isSecondRead = ({ message }: InFlight) =>
     message.type === 'Forward' && 'key' in message.operation && message.operation.key === 'x/b';
-  const late = cluster.network.filter(isSecondRead);
-  cluster.settle((one) => !isSecondRead(one));
-
+  cluster.settle((one) => !isSecondRead(one) || late.push(one) === 0);
   driver.run(leader, 'set "x/a" "new" set "x/b" "new"');
   cluster.network.push(...late);
   cluster.pass(100);
 
-  expect(late).toHaveLength(1);
+  expect([validation.length, late.length]).toEqual([1, 1]);
   expect(answers()[0]?.entries[0]?.value).toEqual(utf8Bytes('newnew'));
 });
 
