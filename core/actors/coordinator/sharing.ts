@@ -6,7 +6,7 @@
 import { added } from '../../collections/list.js';
 import { NO_NODE, type GroupId, type MonotonicMs } from '../../machine/units.js';
 import { MAX_MEMBERS } from '../../operations/members.js';
-import { bytesOfStaged } from '../../operations/validate-transaction.js';
+import { bytesOfParts } from '../../transactions/commit-requests.js';
 import type { Ready } from '../../transactions/one-round/state.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { takeWaiting } from '../gathering.js';
@@ -37,13 +37,7 @@ export function commitReady(
 function gainsFromSharing(turn: Turn, ready: Ready): boolean {
   if (!joinsWrites(turn) || !isEnabled(turn, 'sharedCommits')) return false;
   for (const { participant } of ready.parts) if (leaderOf(turn, participant.group) === NO_NODE) return false;
-  return bytesOf(ready) <= turn.limits.joinableWriteBytes;
-}
-
-function bytesOf({ parts }: Ready): number {
-  let bytes = 0;
-  for (const { writes } of parts) bytes += bytesOfStaged(writes);
-  return bytes;
+  return bytesOfParts(ready.parts) <= turn.limits.joinableWriteBytes;
 }
 
 /** Begins the commits of the waiting transactions, unless they should wait for more. The node calls this when no message between actors waits. */
@@ -96,6 +90,6 @@ function addKeys(open: Forming, ready: Ready): boolean {
     groups.add(participant.group);
     for (const { key } of writes) keys.add(key);
   }
-  open.bytes += bytesOf(ready);
+  open.bytes += bytesOfParts(ready.parts);
   return true;
 }

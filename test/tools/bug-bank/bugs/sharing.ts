@@ -77,7 +77,7 @@ export const SHARING_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'large-member-shares',
       'a large transaction delays the members of a shared commit',
-      edit(SHARING, 'bytesOf(ready) <= turn.limits.joinableWriteBytes', 'true'),
+      edit(SHARING, 'bytesOfParts(ready.parts) <= turn.limits.joinableWriteBytes', 'true'),
     ),
     bug(
       'member-keeps-locks',
