@@ -45,6 +45,10 @@ describe.each(FILES)('%s', (file) => {
     expect(text).toMatch(/^# [A-Z]/);
   });
 
+  it('uses no ephemeral key, which a change of leader would lose', () => {
+    expect(textOf(file)).not.toMatch(/^[^#\n]*\be(set|get|exists|delete|extend|scan)\b/m);
+  });
+
   it('is on the page of recipes', () => {
     expect(textOf('../../../runtime-node/docs/recipes.md')).toContain(`wavetank run ${file}`);
   });
