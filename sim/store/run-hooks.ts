@@ -69,7 +69,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const space = createSpaceRules(minFreeDiskBytes, threads?.taken);
   const heaps = createHeapRules(threads !== undefined);
   const isFull = (): boolean => space.isLow() || heaps.mayRefuse();
-  const dates = createDateRules(scenario, context.nowUs);
+  const dates = createDateRules(scenario.nodes, scenario.settings.node, context.nowUs);
   const ofNodes = createNodeRules(
     { ...ruleSettingsOf(scenario), dates, isDiskLow: isFull, threadTurn: threads?.turn },
     context,

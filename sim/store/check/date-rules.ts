@@ -14,7 +14,6 @@ import { rosterVoters } from '../../../core/placement/roster.js';
 import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import { hasFeature } from '../../../core/versions/cluster-version.js';
 import { EPOCH_MS } from '../../world/clock.js';
-import type { KeyValueScenario } from '../settings.js';
 import { later, type KeyFact } from './reference/keys.js';
 
 export interface DateRules {
@@ -38,9 +37,13 @@ export interface DateRules {
 const ROUNDING_MS = 5;
 const REPORT_EXPIRES_MS = 10_000;
 
-export function createDateRules({ nodes, settings }: KeyValueScenario, nowUs: () => number): DateRules {
-  const { maxClockErrorMs = NODE_TUNING.maxClockErrorMs.default } = settings.node;
-  const { maxClockDriftPercent } = settings.node;
+/** @param nodes the size of the cluster at its start. */
+export function createDateRules(
+  nodes: number,
+  tuning: { readonly maxClockErrorMs?: number; readonly maxClockDriftPercent: number },
+  nowUs: () => number,
+): DateRules {
+  const { maxClockErrorMs = NODE_TUNING.maxClockErrorMs.default, maxClockDriftPercent } = tuning;
   const founders = Array.from({ length: nodes }, (_, i) => i + 1);
   /** By node: the least and the most that its wall clock was ahead of true time. */
   const least: number[] = [];

@@ -15,6 +15,7 @@ import { createNode } from '../../../core/node/node.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { withDefaultTuning, type NodeOptions } from '../../../core/settings/options.js';
 import type { RunContext } from '../../system/system.js';
+import { createDateRules } from '../check/date-rules.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import { createNodeRules } from '../check/node-rules.js';
 import { limitOnHolds } from '../node-options.js';
@@ -108,6 +109,7 @@ function rulesFor(given: NodeOptions, context: RunContext): NodeObserver {
       leases: options,
       versions: [options],
       isDiskLow: space.isLow,
+      dates: createDateRules(options.voters.length, options, context.nowUs),
     },
     context,
   );

@@ -78,6 +78,7 @@ for (const [title, name] of [
   ['a handle counts only the lease that it has got', 'two-live-handles'],
   ['a batch may be refused row by row', 'refused-rows'],
   ['a hold may be refused at a tiny limit', 'refused-hold'],
+  ['a key whose write commits late may end by its date', 'key-ends-by-date'],
 ] as const)
   long.it(title, async ({ onTestFinished }) => {
     const { run, close } = await openWorkplace();
