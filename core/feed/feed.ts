@@ -287,10 +287,12 @@ export function tickFeed(feed: Feed): void {
   }
   // The limits apply to the fetched changes too.
   trim(feed);
-  for (const watcher of feed.watchers) {
-    watcher.isProgressDue = true;
-    feed.ready.add(watcher);
-  }
+  for (const watcher of feed.watchers) askForProgress(feed, watcher);
+}
+
+export function askForProgress(feed: Feed, watcher: Watcher): void {
+  watcher.isProgressDue = true;
+  feed.ready.add(watcher);
 }
 
 export function endAll(feed: Feed, lagReason: number): void {

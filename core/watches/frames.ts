@@ -19,6 +19,8 @@ export interface WatchRequest {
   readonly keysOnly?: boolean | undefined;
   /** Whether the watcher gets changes of the kind `expired`, which Kahuna's clients cannot read. */
   readonly expiries?: boolean | undefined;
+  /** Reports progress more often at first, for a watcher that waits for a watermark. */
+  readonly earlyProgress?: boolean | undefined;
   /** How many changes may wait for the watcher; 0 or absent for the default. */
   readonly capacity?: number | undefined;
   /** Restricts the watch to these partitions. Empty or absent for all partitions that have keys of the scope. */

@@ -52,6 +52,7 @@ export type {
   ValueResult,
 } from '../store/client/many-keys.js';
 export type { Partitioning } from '../store/client/partitioning.js';
+export type { Mirror, MirrorOptions } from '../store/client/mirror.js';
 export type { Page, RangeOptions, Ranges, Row, RowsOptions } from '../store/client/ranges.js';
 export {
   createReplicatedClient,

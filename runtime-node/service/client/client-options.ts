@@ -27,8 +27,8 @@ export interface CommonOptions {
   /** The timeout of one operation on keys or sequences, retries included. Default 10,000. */
   readonly timeoutMs?: number;
   /**
-   * Called with errors that no caller awaits: from releasing a lock or rolling back a session on disposal, and from extending a
-   * lease. By default they are ignored.
+   * Called with errors that no caller awaits: from releasing a lock or rolling back a session on disposal, from extending a
+   * lease, and from a mirror that ends. By default they are ignored.
    */
   readonly onBackgroundError?: (error: unknown) => void;
 }

@@ -23,11 +23,11 @@ export type WavetankErrorCode =
   | 'alreadyLocked'
   /** Only from transactions and scripts: too many are in progress, so this one was not started. */
   | 'admissionRefused'
-  /** Only from transactions, watches and holds: too many keys, locks, watches or holds. A retry does not help; a transaction stays open. */
+  /** Only from transactions, watches, mirrors and holds: too many keys, locks, watches or holds. A retry does not help; a transaction stays open. */
   | 'limitReached'
   /** The caller's `AbortSignal` was aborted. */
   | 'cancelled'
-  /** The client was closed. */
+  /** The client or the mirror was closed. */
   | 'closed'
   /** Only from `extend` of a lock: nobody holds the lock. */
   | 'lockDoesNotExist'

@@ -88,6 +88,7 @@ const KEYS: Calls<Keys> = {
   getMany: [[keyOrItem(READ_ITEM)], { ...CALL, at: MOMENT }],
   existsMany: [[keyOrItem(READ_ITEM)], { ...CALL, at: MOMENT }],
   scan: [TEXT, ROWS],
+  mirror: [TEXT, { ...CALL, onChange: FUNCTION, maxBytes: NUMBER }],
   watch: { throws: [SCOPE, { ...CALL, keysOnly: FLAG, from: WATCH_START, capacity: NUMBER, resume: FLAG }] },
 };
 

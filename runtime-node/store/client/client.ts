@@ -52,7 +52,7 @@ export function clientOver(port: ClientPort, options: CommonOptions): Applicatio
   const close = (): Promise<void> => port.close();
   return withCheckedOptions({
     locks: createLocks({ port, timeoutMs, onBackgroundError }),
-    keys: createKeys(port, timeoutMs),
+    keys: createKeys(port, timeoutMs, onBackgroundError),
     sequences: createSequences(port, timeoutMs),
     holds: createHolds(port, timeoutMs),
     historyHolds: createHistoryHolds(port, timeoutMs),

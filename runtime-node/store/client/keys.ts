@@ -8,6 +8,7 @@ import {
   type KeyValueOutcome,
   type Value,
 } from '../../../core/operations/command.js';
+import type { Added } from '../../../core/machine/added.js';
 import type { HandledFields } from '../../../core/operations/handled-fields.js';
 import type { WatchScope } from '../../../core/watches/frames.js';
 import type { CallOptions } from '../../service/client/call-options.js';
@@ -22,6 +23,7 @@ import {
   type SpaceOptions,
 } from './key-options.js';
 import { createManyKeys, type ManyKeys } from './many-keys.js';
+import { startMirror, type Mirror, type MirrorOptions } from './mirror.js';
 import type { ClientPort, PointRequest, Settled } from './port.js';
 import { createRanges, type Ranges } from './ranges.js';
 import { unexpectedAnswer } from './request.js';
@@ -86,7 +88,19 @@ export interface KeyValue extends KeyInfo {
  * console.log(await keys.exists('users/99'), await keys.get('users/99')); //=> false undefined
  * ```
  */
-export interface Keys extends ManyKeys, Ranges {
+export interface Keys
+  extends
+    ManyKeys,
+    Ranges,
+    Added<{
+      /**
+       * Reads all persistent keys with the prefix into memory, and keeps them up to date until the mirror is closed. The mirror has
+       * every write that was acknowledged before this call. It recovers by itself from restarts of nodes and from lost history.
+       *
+       * @throws WavetankError
+       */
+      mirror(prefix: string, options?: MirrorOptions): Promise<Mirror>;
+    }> {
   /** @throws WavetankError */
   set(key: string, value: ValueInput, options?: SetOptions): Promise<SetResult>;
   /** Stores the value as JSON text. `undefined` has no JSON form, and is refused. @throws TypeError, WavetankError */
@@ -112,7 +126,11 @@ export interface Keys extends ManyKeys, Ranges {
   watch(scope: string | WatchScope, options?: WatchOptions): Watch;
 }
 
-export function createKeys(port: ClientPort, timeoutMs: number): Keys {
+export function createKeys(
+  port: ClientPort,
+  timeoutMs: number,
+  onBackgroundError: (error: unknown) => void = () => undefined,
+): Keys {
   const point = <A extends PointRequest>(
     ask: A,
     { signal, timeoutMs: asked }: CallOptions,
@@ -163,6 +181,7 @@ export function createKeys(port: ClientPort, timeoutMs: number): Keys {
 
   return {
     watch: (scope, options) => startWatch(port, timeoutMs, scope, options),
+    mirror: (prefix, options) => startMirror({ port, timeoutMs, onBackgroundError }, prefix, options),
     set,
     async setJson(key, value, options) {
       const text = JSON.stringify(value) as string | undefined;

@@ -41,7 +41,8 @@ import type { AdminPort } from './admin-port.js';
 import type { WatchPort } from './watch-port.js';
 
 /** Any request of a client. */
-export type ClientRequest = PointRequest | BatchRequest | RowsRequest | RangeReadRequest | SessionRequest;
+export type ClientRequest =
+  PointRequest | BatchRequest | RowsRequest | RangeReadRequest | MirrorPageRequest | SessionRequest;
 
 /** A request about one key, lock or sequence, or about holds. */
 export type PointRequest = Exclude<
@@ -79,6 +80,15 @@ export interface RangeReadRequest {
   readonly statement?: true;
   /** The cursor that the previous page returned. */
   readonly cursor?: string;
+}
+
+/** One page of the keys with a prefix that one partition has now. */
+export interface MirrorPageRequest {
+  readonly type: 'MirrorPage';
+  readonly prefix: string;
+  readonly partition: number;
+  /** The cursor that the previous page returned. */
+  readonly after?: string;
 }
 
 /** A request about a session, or a script. */
@@ -165,6 +175,11 @@ export interface RangeOutcome extends RowsOutcome {
   readonly cursor: string | null;
 }
 
+export interface MirrorPageOutcome extends RangeOutcome {
+  /** The partition's time. The page shows no change after it. */
+  readonly at: Timestamp;
+}
+
 /** The answer to a request. A refusal also has a human-readable reason. */
 export type AnswerTo<A extends ClientRequest> = OutcomeOf<A> & { readonly reason?: string };
 
@@ -188,7 +203,9 @@ type OutcomeOutside<A extends ClientRequest> = A extends LockOperation
           ? RangeOutcome
           : A extends RowsRequest
             ? RowsOutcome
-            : KeyValueOutcome;
+            : A extends MirrorPageRequest
+              ? MirrorPageOutcome
+              : KeyValueOutcome;
 
 export interface ClientPort {
   /** The number of nodes. This many attempts make a round, and the client pauses between rounds. */

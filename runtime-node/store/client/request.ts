@@ -36,6 +36,7 @@ const REQUESTS: Readonly<Record<ClientRequest['type'], Facts>> = {
   Bucket: READ,
   ScanAll: READ,
   Range: READ,
+  MirrorPage: READ,
   Begin: READ,
   InSession: { effect: 'read', retry: 'once' },
   LockInTransaction: READ,

@@ -10,7 +10,7 @@ import type {
   SequenceOutcome,
   SequenceRecord,
 } from '../../../core/operations/sequence-command.js';
-import type { BatchRequest, BatchOutcome, RangeOutcome } from './port.js';
+import type { BatchRequest, BatchOutcome, MirrorPageOutcome, RangeOutcome } from './port.js';
 import {
   asObjects,
   bytesIn,
@@ -45,6 +45,11 @@ export function readPage(fields: Fields): Explained<RangeOutcome> {
     cursor: typeof nextCursor === 'string' ? nextCursor : null,
     ...reasonIn(fields),
   };
+}
+
+export function readMirrorPage(fields: Fields): Explained<MirrorPageOutcome> {
+  const page = readPage(fields);
+  return { ...page, hasMore: page.cursor !== null, at: timestampIn(fields, 'timestamp') };
 }
 
 function readItem(fields: Fields): PageItem {

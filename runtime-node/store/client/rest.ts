@@ -6,7 +6,15 @@ import type { HandledFields } from '../../../core/operations/handled-fields.js';
 import type { LockOperation } from '../../../core/operations/lock-command.js';
 import type { SequenceOperation } from '../../../core/operations/sequence-command.js';
 import type { BatchRequest, ClientRequest, RangeReadRequest, RowsRequest, SessionRequest } from './port.js';
-import { batchReader, readHold, readKeyValue, readLock, readPage, readSequence } from './rest-answers.js';
+import {
+  batchReader,
+  readHold,
+  readKeyValue,
+  readLock,
+  readMirrorPage,
+  readPage,
+  readSequence,
+} from './rest-answers.js';
 import { base64, timestampJson } from './rest-fields.js';
 import { type Fields } from '../../service/client/json-body.js';
 
@@ -47,6 +55,10 @@ export function operationRoute(ask: Exclude<ClientRequest, SessionRequest>): Any
       return { path: '/v1/kv/scan-all-by-prefix', body: rowsBody(ask), read: readPage };
     case 'Range':
       return { path: '/v1/kv/get-by-range', body: rangeBody(ask), read: readPage };
+    case 'MirrorPage': {
+      const body = { prefix: ask.prefix, partitionId: ask.partition, cursor: ask.after };
+      return { path: '/v1/kv/mirror-page', body, read: readMirrorPage };
+    }
     case 'AcquireLock':
     case 'ExtendLock':
     case 'ReleaseLock':

@@ -152,6 +152,8 @@ function hashedPartitionOf(ask: ClientRequest, partitions: number): number | und
     case 'Rollback':
     case 'RunScript':
       return undefined;
+    case 'MirrorPage':
+      return ask.partition <= partitions ? ask.partition : undefined;
     case 'Bucket':
     case 'Range':
       return partitionOfKeySpace(bucketNamed(ask.prefix), partitions);

@@ -24,15 +24,17 @@ import { CLIENT_LIMITS } from '../../service/http/limits.js';
 import { createTurns, type Turns } from '../../service/http/turns.js';
 import { AccessRefused } from '../../adapter/support/refusal.js';
 import { mapOf, type RangeService } from '../ranges/service.js';
+import type { WatchService } from '../watches/service.js';
 import { asRead } from './as-read.js';
 import { withOwnBytes } from './copies.js';
-import { bucketRows, rangePage, scanRows } from './pages.js';
+import { bucketRows, mirrorPage, rangePage, scanRows } from './pages.js';
 import { answerSession, type TransactingNode } from './sessions.js';
 import type { OperationId } from '../client/port.js';
 
 export interface InProcessNode extends TransactingNode {
   readonly partitions: number;
   readonly ranges?: RangeService;
+  readonly watches?: WatchService;
   /** Sends a request to the node. Rejects with `HostStopped` if the node stops before it answers. */
   request(call: ClientCall): Promise<ClientAnswer>;
   stop(): Promise<void>;
@@ -140,6 +142,11 @@ function answerTo(
       return scanRows(scan, ask, () => mapOf(node));
     case 'Range':
       return rangePage(scan, ask);
+    case 'MirrorPage':
+      return mirrorPage(
+        { ask: scan, map: mapOf(node), tellsExpiries: node.watches?.tellsExpiries() ?? true },
+        ask,
+      );
     case 'Begin':
     case 'InSession':
     case 'LockInTransaction':

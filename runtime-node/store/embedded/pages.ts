@@ -1,8 +1,10 @@
 /** The bucket, scan and range reads of an embedded node: the API's implementation, with the types of the client's port. */
 
+import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import type { PartitionMap } from '../../../core/placement/partition-map.js';
-import type { AnswerTo, RangeReadRequest, RowsRequest } from '../client/port.js';
+import type { AnswerTo, MirrorPageRequest, RangeReadRequest, RowsRequest } from '../client/port.js';
+import { readMirrorPage, type PagingNode } from '../service/calls/mirror-page.js';
 import {
   readAllRows,
   readBucketRows,
@@ -56,6 +58,14 @@ export async function rangePage(
         };
   const done = await readRows(ask, { ...asked, limit, ...resumed });
   return { ...rowsOf(done), hasMore: done.hasMore, cursor: done.nextCursor };
+}
+
+export async function mirrorPage(
+  node: PagingNode,
+  asked: MirrorPageRequest,
+): Promise<AnswerTo<MirrorPageRequest>> {
+  const done = await readMirrorPage(node, asked);
+  return { ...rowsOf(done), hasMore: done.hasMore, cursor: done.nextCursor, at: done.at ?? ZERO_TIMESTAMP };
 }
 
 function rowsOf({ code, items, reason }: RowsDone): AnswerTo<RowsRequest> {

@@ -175,6 +175,7 @@ async function start(
   const port = createInProcessPort({
     partitions: nodeOptions.partitions,
     ranges,
+    watches,
     request: measured,
     transact: (call) =>
       requests.measureTransaction(call, host.request({ transaction: call }) as Promise<TransactionAnswer>),

@@ -19,7 +19,7 @@ import { historyHoldsMessage } from '../grpc/messages/watch.js';
 import { acquiredHoldJson, floorJson, releasedHoldJson, renewedHoldJson } from '../rest/answers/hold.js';
 import { existsJson, getJson, writeJson } from '../rest/answers/key-value.js';
 import { lockInfoJson, lockJson } from '../rest/answers/lock.js';
-import { batchJson, pageJson, rowsJson, type BatchKind } from '../rest/answers/rows.js';
+import { batchJson, mirrorPageJson, pageJson, rowsJson, type BatchKind } from '../rest/answers/rows.js';
 import { allocationJson, sequenceJson, sequenceRecordJson } from '../rest/answers/sequence.js';
 import {
   commitJson,
@@ -35,6 +35,7 @@ import { callKeyLock } from '../service/calls/key-lock.js';
 import { ask } from '../service/calls/operation.js';
 import { admitRead, doBucket, doRange, doScanAll, type RowsDone } from '../service/calls/range.js';
 import { callScript, callSession } from '../service/calls/session.js';
+import { callMirrorPage } from '../service/calls/mirror-page.js';
 import { callHistoryHolds } from '../service/calls/watch.js';
 import type { RequestReader } from '../service/request-reader.js';
 import * as batches from '../service/requests/batch.js';
@@ -46,7 +47,7 @@ import { readBucket, readGrpcRange, readRange, type ParsedRange } from '../servi
 import { operationIn, type ParsedRequest } from '../service/requests/request.js';
 import * as sequences from '../service/requests/sequence.js';
 import * as sessions from '../service/requests/session.js';
-import { data, point, type Endpoint } from './endpoint.js';
+import { data, point, restData, type Endpoint } from './endpoint.js';
 
 const readJsonStart = sessions.readStart(sessions.jsonPriority('background'), sessions.JSON_YIELD);
 const readGrpcStart = sessions.readStart(sessions.grpcPriority, sessions.GRPC_YIELD);
@@ -109,6 +110,7 @@ export const DATA_ENDPOINTS: RouteTable<Endpoint> = {
     batch: [10, 'ScanByPrefix'],
     ...scan(doScanAll, readBucket, rowsJson, messages.rowsMessage),
   },
+  'POST /v1/kv/mirror-page': { ...restData(callMirrorPage, mirrorPageJson), operation: 'Scan' },
   'POST /v1/entities/ask': point('AskEntity', readAskEntity, getJson),
 
   'POST /v1/locks/try-lock': {

@@ -102,6 +102,14 @@ export function data<Done extends object>(
   return { ...DATA, ...rest, call: unaryCall(runGrpc, message) };
 }
 
+/** Like `data`, for a request that gRPC does not have. */
+export function restData<Done extends object>(run: Run<Done>, json: (done: Done) => Json): Endpoint {
+  const rest = dataRoute((backend, request, isWanted) =>
+    started(run, backend, request, isWanted).then((done) => withAdvice(json(done), done)),
+  );
+  return { ...DATA, ...rest };
+}
+
 /**
  * Adds the fields that tell a client how to go on. A refusal is short, and so is one text. An answer in pieces has a large value
  * and is final, so its client can do without them.

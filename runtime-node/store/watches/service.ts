@@ -10,7 +10,9 @@ import type { NodeOptions } from '../../../core/settings/options.js';
 import { groupId, wallMs } from '../../../core/machine/units.js';
 import type { NodeMachine } from '../../../core/node/host.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
+import { hasFeature } from '../../../core/versions/cluster-version.js';
 import {
+  askForProgress,
   closeWatch,
   endAll,
   followStep,
@@ -53,6 +55,8 @@ export interface WatchService {
   around(machine: NodeMachine): NodeMachine;
   open(request: WatchRequest, reader: WatchReader): OpenWatch | WatchRefused;
   holds(request: HistoryHoldRequest): Promise<HistoryHoldAnswer>;
+  /** False while an upgrade is pending. */
+  tellsExpiries(): boolean;
   /** Removes a key's values, up to this revision, from the changes that are kept for resuming watches. */
   erase(key: string, lastRevision: number): void;
   metrics(): string;
@@ -81,6 +85,7 @@ export interface WatchedNode {
 }
 
 const GATHER_MS_PER_CONNECTION = 1;
+const FIRST_PROGRESS_MS = 4;
 
 /**
  * @param memoryBytes the memory limit of the node.
@@ -160,6 +165,17 @@ export function createWatchService(
     }
   }
 
+  /** Reports a watcher's progress after pauses that double, until the ticks are more frequent. */
+  function reportEarly(own: Feed, watcher: Watcher, afterMs: number): void {
+    if (afterMs >= settings.watchProgressMs) return;
+    setTimeout(() => {
+      if (isClosed || watcher.phase === 'closed') return;
+      askForProgress(own, watcher);
+      schedule(own);
+      reportEarly(own, watcher, 2 * afterMs);
+    }, afterMs).unref();
+  }
+
   function open(request: WatchRequest, reader: WatchReader): OpenWatch | WatchRefused {
     const own = feed;
     const why = isClosed ? 'it is stopping' : node.whyNotReady();
@@ -171,6 +187,7 @@ export function createWatchService(
     const watcher = openWatch(own, request);
     if ('type' in watcher) return watcher;
     readers.set(watcher, reader);
+    if (request.earlyProgress === true) reportEarly(own, watcher, FIRST_PROGRESS_MS);
     schedule(own);
     const wakeReader = (): void => reader.wake();
     return {
@@ -221,6 +238,7 @@ export function createWatchService(
     }),
     open,
     holds: createHoldKeeper(node, (group) => partitionIn(feed as Feed, group), options, settings),
+    tellsExpiries: () => feed === undefined || hasFeature(feed.state.membership, 'toldExpiries'),
     erase(key, lastRevision) {
       for (const { history } of feed === undefined ? [] : sourcesOf(feed))
         eraseValues(history, key, lastRevision);

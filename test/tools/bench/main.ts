@@ -3,7 +3,7 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, processes, service, databases, database-bugs, shares, shrunk-sizes, shrunk-store, storms, guidance, step, snapshot, restart, counts, instructions, cluster, services, transactions,
- *                                      entities, applications, workflows, replicated, etcd, ageing, retention, many-keys, many-locks, queue, revisions, watches, command, page, recorder, overload, spike, groups, isolation, histories, explore, scripts,
+ *                                      entities, applications, workflows, replicated, etcd, ageing, retention, many-keys, many-locks, queue, revisions, watches, mirrors, command, page, recorder, overload, spike, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
@@ -31,6 +31,7 @@ import { benchManyLocks, benchQueue } from './dead-entries.js';
 import { benchLargeValues } from './large-values.js';
 import { benchLogs } from './logs.js';
 import { benchManyKeys } from './many-keys.js';
+import { benchMirrors } from './mirrors.js';
 import { benchRevisions } from './revisions.js';
 import { benchEtcd } from './beside-etcd.js';
 import { benchGroups } from './groups.js';
@@ -110,6 +111,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   revisions: benchRevisions,
   churn: benchChurn,
   watches: benchWatches,
+  mirrors: benchMirrors,
   command: benchCommand,
   page: benchPage,
   overload: benchOverload,

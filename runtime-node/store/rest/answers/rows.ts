@@ -3,6 +3,7 @@
 import { KeyValueCode, type PageItem } from '../../../../core/operations/key-value-command.js';
 import type { Json } from '../../../service/http/json-pieces.js';
 import { knowsNothing, type BatchDone, type RowDone } from '../../service/calls/batch.js';
+import type { MirrorPageDone } from '../../service/calls/mirror-page.js';
 import type { RowsDone } from '../../service/calls/range.js';
 import { NO_TIME, reasonJson, retryJson, routeJson, timeJson } from './json.js';
 import { joinJson, listJson, valueJson } from './parts.js';
@@ -67,6 +68,15 @@ export function pageJson({ code, reason, items, nextCursor, hasMore }: RowsDone)
     `{"servedFrom":null,"type":${code},"items":[`,
     itemsJson(items),
     `],"nextCursor":${JSON.stringify(nextCursor)},"hasMore":${hasMore}${reasonJson(reason)}}`,
+  );
+}
+
+export function mirrorPageJson({ code, reason, items, nextCursor, at }: MirrorPageDone): Json {
+  if (code === KeyValueCode.mustRetry) return retryJson(code, reason);
+  return joinJson(
+    `{"type":${code},"items":[`,
+    itemsJson(items),
+    `],"nextCursor":${JSON.stringify(nextCursor)},"timestamp":${at ? timeJson(at) : NO_TIME}${reasonJson(reason)}}`,
   );
 }
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import { scanOfBucket } from '../../../../core/keys/partition-of-key.js';
-import type { ClientAnswer } from '../../../../core/operations/command.js';
+import type { ClientAnswer, PageOutcome } from '../../../../core/operations/command.js';
 import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import {
   KeyValueCode,
@@ -40,7 +40,7 @@ export interface RowsDone extends MaybeRefused {
 }
 
 /** The number of keys requested at a time. It is limited because a node forwards a page in one message. */
-const PAGE_ROWS = 512;
+export const PAGE_ROWS = 512;
 
 /** The size limit of an answer (`most`) and the bytes that its rows use so far. Reads that are merged into one answer share this object. */
 export interface AnswerSpace {
@@ -57,10 +57,10 @@ export function answerSpace(most: number = CLIENT_LIMITS.maxResponseBytes.defaul
 }
 
 /** Runs a read within the node's limits on the size of an answer, and on the memory of all reads. */
-function withSpace(
+export function withSpace<Done extends RowsDone>(
   { admission }: ApiBackend,
-  work: (space: AnswerSpace) => Promise<RowsDone>,
-): Promise<RowsDone> {
+  work: (space: AnswerSpace) => Promise<Done>,
+): Promise<Done> {
   if (admission === undefined) return work(answerSpace());
   const { reading, maxResponseBytes: most, maxResponseRows: rowsLeft = Infinity } = admission;
   return reading.run((read) => work({ most, used: 0, rowsLeft, read }));
@@ -104,10 +104,8 @@ export async function readRows(
       ...(from === undefined ? {} : { from }),
       ...timeOf(at),
     };
-    const answer = await (space.read?.load(MAX_PAGE_BYTES, () => ask(operation)) ?? ask(operation));
-    if (typeof answer === 'string') return noRows(KeyValueCode.mustRetry, answer);
-    if (answer.family !== 'page') throw new Error('a scan was not answered with a page');
-    if (answer.code !== KeyValueCode.got) return noRows(answer.code, answer.reason);
+    const answer = await loadPage(ask, space, operation);
+    if ('nextCursor' in answer) return answer;
     const isFull = !takeRows(items, answer.items, space);
     if (isFull && range.isWhole === true) return tooLarge(tooManyBytes(space));
     if (session === undefined) at ??= answer.at;
@@ -127,8 +125,20 @@ export async function readRows(
   }
 }
 
+/** Runs one scan within the memory of reads. Returns its page, or the refusal. */
+export async function loadPage(
+  ask: AskPage,
+  { read }: AnswerSpace,
+  operation: ScanOperation,
+): Promise<Omit<PageOutcome, 'code'> | RowsDone> {
+  const answer = await (read?.load(MAX_PAGE_BYTES, () => ask(operation)) ?? ask(operation));
+  if (typeof answer === 'string') return noRows(KeyValueCode.mustRetry, answer);
+  if (answer.family !== 'page') throw new Error('a scan was not answered with a page');
+  return answer.code === KeyValueCode.got ? answer : noRows(answer.code, answer.reason);
+}
+
 /** Adds the rows that fit, and always at least one. Returns false if some are left over. */
-function takeRows(items: PageItem[], more: readonly PageItem[], space: AnswerSpace): boolean {
+export function takeRows(items: PageItem[], more: readonly PageItem[], space: AnswerSpace): boolean {
   for (const item of more) {
     const bytes = ROW_BYTES + Buffer.byteLength(item.key) + (item.value?.length ?? 0);
     if (space.used > 0 && (space.used + bytes > space.most || space.rowsLeft < 1)) return false;
@@ -277,7 +287,7 @@ export async function doScanAll(
 }
 
 /** An overloaded node would otherwise spend its time on reads whose clients have given up. */
-function whileWanted(ask: AskPage, isWanted: IsWanted = () => true): AskPage {
+export function whileWanted(ask: AskPage, isWanted: IsWanted = () => true): AskPage {
   return (operation) =>
     isWanted()
       ? ask(operation)

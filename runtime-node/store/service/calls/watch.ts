@@ -35,6 +35,7 @@ export function callWatch(
     ephemeral: durability === EPHEMERAL,
     keysOnly: body.flag('keysOnly'),
     expiries: body.flag('expiries'),
+    earlyProgress: body.flag('earlyProgress'),
     capacity: body.integer('capacity', INT32, 0),
     partitions: body.integers('partitions', INT32),
     resumeFrom: body.timestamp('resumeFrom'),

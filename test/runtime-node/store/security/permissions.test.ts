@@ -199,6 +199,7 @@ const LISTED: readonly Case[] = [
     return [rest, grpcCase(needed, METHODS[path], body)];
   }),
   grpcCase('keys:read', 'KeyValuer.GetByRangeStream', (bucket) => ({ ...range(bucket), durability: 1 })),
+  restCase('keys:read', 'POST', '/v1/kv/mirror-page', (bucket) => ({ prefix: `${bucket}/`, partitionId: 1 })),
   restCase('keys:watch', 'POST', '/v1/kv/watch', watch),
   [
     'GET /v1/kv/watch',

@@ -219,6 +219,22 @@ export interface PageAnswer extends Served {
   hasMore: boolean;
 }
 
+export interface MirrorPageRequest {
+  prefix: string;
+  /** A partition from the first frame of a watch of the prefix. */
+  partitionId: number;
+  /** The `nextCursor` of the previous page. */
+  cursor?: string;
+}
+
+export interface MirrorPageAnswer extends Result {
+  items: KeyEntry[];
+  /** Null on the last page. */
+  nextCursor: string | null;
+  /** The page shows no change after this time. */
+  timestamp: Time;
+}
+
 export interface GetLockRequest extends Stored, Marked {
   /** The name of the lock. */
   resource: string;
@@ -394,6 +410,8 @@ export interface WatchScope extends Stored {
 export interface WatchRequest extends WatchScope {
   /** Also sends a change of kind 3 when a key expires. Kahuna's clients know only 0 set, 1 deleted and 2 extended. @default false */
   expiries?: boolean;
+  /** Sends watermarks more often in the first seconds. @default false */
+  earlyProgress?: boolean;
   /** Watches only these partitions. */
   partitions?: number[];
   /** Begins with the changes after this time. */

@@ -63,6 +63,8 @@ export interface Routes {
   'POST /v1/kv/get-by-bucket': { body: data.BucketRequest; answer: data.RowsAnswer };
   /** Read the keys with a prefix from all partitions. @example {"prefixKey":"us"} */
   'POST /v1/kv/scan-all-by-prefix': { body: data.BucketRequest; answer: data.RowsAnswer };
+  /** Read a page of the keys with a prefix that one partition has now. A mirror gets its snapshot from these pages. @example {"prefix":"us","partitionId":1} */
+  'POST /v1/kv/mirror-page': { body: data.MirrorPageRequest; answer: data.MirrorPageAnswer };
 
   /** Acquire a lock. It lasts at least `grantedMs` from your first attempt. That is 0 if the owner held it already, and has got no new lease. @group Locks @example {"resource":"jobs/nightly","owner":"d29ya2VyLTE=","expiresMs":600000} */
   'POST /v1/locks/try-lock': { body: data.LockRequest; answer: data.GrantAnswer };

@@ -1,0 +1,67 @@
+/** Watches and mirrors of this client and of the newest release's client, while their cluster is upgraded. */
+
+import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+
+import { createClient, type WavetankClient } from '../../runtime-node/client/index.js';
+import { createRealCluster, UNHURRIED_FLAGS } from '../integration/real-cluster.js';
+import { untilLevel } from './level.js';
+import { CURRENT, run } from './program.js';
+import { importRelease, NEWEST_RELEASE, releaseProgram } from './release.js';
+
+const NODES = [1, 2, 3];
+
+/** The kinds and keys that a watch has given so far. */
+async function watched({ keys }: WavetankClient): Promise<readonly string[]> {
+  const seen: string[] = [];
+  const watch = keys.watch('a/');
+  await watch.opened;
+  onTestFinished(() => watch.close());
+  void (async () => {
+    for await (const { kind, key } of watch) seen.push(`${kind} ${key}`);
+  })().catch((error: unknown) => seen.push(String(error)));
+  return seen;
+}
+
+test('expiries and mirrors begin when the upgrade is finalized, and an old client gets no expiry', async () => {
+  const release = releaseProgram(NEWEST_RELEASE);
+  const cluster = await createRealCluster(3, 3, UNHURRIED_FLAGS);
+  onTestFinished(() => cluster.destroy());
+  onTestFailed(() => void process.stderr.write(cluster.logs()));
+  for (const node of NODES) {
+    cluster.setProgram(node, release);
+    cluster.start(node);
+  }
+  await untilLevel(cluster, NODES);
+  const old = await importRelease<{ createClient: typeof createClient }>(
+    NEWEST_RELEASE,
+    'runtime-node/client/index.js',
+  );
+  const options = { endpoints: cluster.endpoints, timeoutMs: 60_000 };
+  const [client, oldClient] = [createClient(options), old.createClient(options)];
+  onTestFinished(async () => void (await Promise.all([client.close(), oldClient.close()])));
+  const [seen, seenByOld] = [await watched(client), await watched(oldClient)];
+  async function expire(key: string): Promise<void> {
+    await client.keys.set(key, 'v', { expiresMs: 1 });
+    await expect.poll(() => client.keys.exists(key)).toBe(false);
+  }
+
+  await expire('a/old');
+  await expect(client.keys.mirror('a/')).rejects.toThrow('upgrade all nodes to 0.8.0, and finalize');
+  for (const node of NODES) {
+    await cluster.stop(node);
+    cluster.setProgram(node, CURRENT);
+    cluster.start(node);
+    await untilLevel(cluster, NODES);
+  }
+  await expire('a/pending');
+  await expect(client.keys.mirror('a/')).rejects.toThrow('no expiries until the upgrade is finalized');
+  expect((await run(['upgrade', 'finalize', '--endpoints', cluster.endpoints.join()])).code).toBe(0);
+  await using mirror = await client.keys.mirror('a/');
+  await expire('a/new');
+  await client.keys.set('a/end', 'v');
+
+  const sets = ['set a/old', 'set a/pending', 'set a/new'];
+  await expect.poll(() => seen).toEqual([...sets, 'expired a/new', 'set a/end']);
+  await expect.poll(() => seenByOld).toEqual([...sets, 'set a/end']);
+  await expect.poll(() => mirror.keys()).toEqual(['a/end']);
+});
