@@ -47,8 +47,9 @@ const OFTEN_TINY: readonly LimitName[] = ['retryWindow', 'listingRows'];
 /** The limits for which the least value would allow none of the clients' usual requests, or would never be reached. */
 const OWN_VALUES: Readonly<Partial<Record<ClientLimitName | LimitName, readonly number[]>>> = {
   listingRows: [2, 3, 5],
-  // Two clients each have a watch open.
-  maxConnections: [3, 6],
+  // Two clients each have a watch and a mirror open.
+  maxConnections: [5, 8],
+  watchMaxPerNode: [2, 3],
   maxDataBodyBytes: [100],
   maxKeyBytes: [100],
   maxValueBytes: [300],

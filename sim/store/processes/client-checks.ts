@@ -16,13 +16,15 @@ import type { Verdict } from '../../system/system.js';
 import type { Judgement } from '../../workload/workload.js';
 import { callsOf, NO_EFFECT, type CallOf, type Calls, type History } from './calls.js';
 import { wrongListing } from './listing-checks.js';
+import { watchMirrors, type MirrorFact } from './mirror-checks.js';
 
 export type ClientFact =
   /**
    * A call has succeeded. The simulator may inject a fault at a fact that has a `type`. This one has none, because the arrival of
    * the call's answer is such an occasion already.
    */
-  | { readonly type?: undefined; readonly done: keyof Calls | 'series' }
+  | { readonly type?: undefined; readonly done: keyof Calls | 'series' | 'mirror' }
+  | MirrorFact
   /** The signal of a lock's handle is not aborted. */
   | { readonly type: 'holds'; readonly lock: string; readonly owner: string; readonly token: number }
   /** A new handle counts on this time from when its attempt may have been sent. */
@@ -53,7 +55,7 @@ export const PACE_MS = 1_000;
 /** The lease of the lock whose calls are in the history. */
 export const LEASE_MS = 1_000;
 /** Each of these must succeed after the faults. */
-const KINDS = ['register', 'transaction', 'lock', 'listing', 'series', 'watch'] as const;
+const KINDS = ['register', 'transaction', 'lock', 'listing', 'series', 'watch', 'mirror'] as const;
 
 export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
   const open = new Set(clients.flatMap((client) => KINDS.map((kind) => `${kind} of ${client}`)));
@@ -62,6 +64,7 @@ export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
   const values = new Map<string, string>();
   /** By lock: the handle that was last seen live. */
   const holders = new Map<string, { readonly owner: string; readonly token: number }>();
+  const checkMirror = watchMirrors();
   let isCalm = false;
   return {
     faultsEnded: () => void (isCalm = true),
@@ -69,6 +72,7 @@ export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
       const { process } = fact;
       switch (fact.type) {
         case undefined:
+          if ('mirror' in fact) return checkMirror(fact, process);
           if (isCalm) open.delete(`${fact.done} of ${process}`);
           return undefined;
         case 'holds': {

@@ -4,6 +4,7 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const bug = bugsOf('runtime');
 const HOST = 'runtime-node/adapter/host/host.ts';
+const MIRROR_COPY = 'runtime-node/store/client/mirror-copy.ts';
 
 export const RUNTIME: readonly Bug[] = [
   bug(
@@ -61,10 +62,25 @@ export const RUNTIME: readonly Bug[] = [
     'client-watch-forgets-cursors',
     'a watch goes on at another node without its cursors',
     edit(
-      'runtime-node/store/client/watch.ts',
+      'runtime-node/store/client/watch-stream.ts',
       'resumeFrom, cursors: cursors() }',
       'resumeFrom, cursors: [] }',
     ),
+  ),
+  bug(
+    'mirror-shows-snapshot-early',
+    'a mirror shows its snapshot before its watch has caught up with it',
+    edit(MIRROR_COPY, ' || compareTimestamps(watermark, readAt) < 0', ''),
+  ),
+  bug(
+    'mirror-shows-half-a-commit',
+    'a mirror applies the changes of a transaction one by one',
+    edit(MIRROR_COPY, 'frame.transactionId.node === NO_NODE', 'true'),
+  ),
+  bug(
+    'mirror-keeps-expired-keys',
+    'a mirror does not ask for expiries',
+    edit('runtime-node/store/client/mirror-feed.ts', 'expiries: true', 'expiries: false'),
   ),
   bug(
     'host-sends-before-sync',
