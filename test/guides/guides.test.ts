@@ -18,8 +18,8 @@ import { long } from '../support/tiers.js';
 
 const PROJECT = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
 /**
- * The guides, each with the commands that must run before its first example. The pages on the client, transactions, scripts and
- * recipes have tests of their own.
+ * The guides, each with the commands that must run before its first example. The pages on the client, transactions, scripts,
+ * recipes and etcd have tests of their own.
  */
 const GUIDES: readonly (readonly [guide: string, before: string | undefined])[] = [
   ['runtime-node/docs/getting-started.md', undefined],
