@@ -11,6 +11,7 @@ import { present } from '../machine/assert.js';
 import { monotonicMs, type LogIndex, type MonotonicMs, type Term } from '../machine/units.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import { isCrowded, nextSpanAt } from './lease-room.js';
+import type { LockTables } from './lock-table.js';
 import type { LeaseStarts } from './prepared-leases.js';
 import type { GroupView, LeaderView, Turn } from './turn.js';
 
@@ -39,6 +40,10 @@ export interface LeaderState {
   /** The least offset of the wall time by which the dates of keys were entered into `leases`. Absent for locks. @internal */
   readonly wallOffsetMs?: number;
   readonly ephemeral: Ephemeral;
+  /** The locks of transactions, or the waiters for distributed locks; undefined until there is one. */
+  readonly locks: LockTables | undefined;
+  /** When a waiter may have to be served or removed (`waiters.ts`); undefined while none waits. */
+  readonly waitersAt: MonotonicMs | undefined;
 }
 
 /** A position in the search through all keys, locks and holds. */
@@ -86,6 +91,8 @@ export function newLeaderState(space: 'key' | 'lock', term: Term, since: Monoton
     sweepFrom: since,
     behindAt: undefined,
     ephemeral: NOTHING_EPHEMERAL,
+    locks: undefined,
+    waitersAt: undefined,
   };
 }
 

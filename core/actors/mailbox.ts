@@ -1,8 +1,8 @@
 /**
  * Back-pressure: every actor that keeps requests until it can answer them has one limit on their number, which is a setting.
  *
- * The queue of messages between actors is empty after every turn, so it needs no limit. Locks, identity and the intent resolver keep no
- * requests.
+ * The queue of messages between actors is empty after every turn, so it needs no limit. Identity and the intent resolver keep no
+ * requests. `waiters.ts` limits those that wait for locks.
  */
 
 import { NOTHING } from '../machine/refusals.js';

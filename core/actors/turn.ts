@@ -23,6 +23,7 @@ import type { ValueStore } from './background-writer/values.js';
 import type { RaftState } from '../raft/state.js';
 import type { InternalLimits } from '../settings/internal-limits.js';
 import type { FullNodeOptions } from '../settings/options.js';
+import type { LockTables } from './lock-table.js';
 import type { HybridClock, Outbox } from './outbox.js';
 import type { StoredReplica } from '../messages/disk.js';
 import type { LeaderPlace, LedPartition, LoadReport } from '../messages/placement-messages.js';
@@ -183,6 +184,8 @@ export interface LeaderView {
   readonly leases: Leases;
   readonly unseen: { readonly at: MonotonicMs } | undefined;
   readonly sweepAt: MonotonicMs | undefined;
+  readonly locks?: LockTables | undefined;
+  readonly waitersAt?: MonotonicMs | undefined;
   /** Only for keys: when the search for expired replies goes on. */
   readonly replies?: { readonly dueAt: MonotonicMs } | undefined;
 }

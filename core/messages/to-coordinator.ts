@@ -70,6 +70,8 @@ export type ToCoordinator =
       /** False if it is to be the only member of its commit. */
       readonly mayShare: boolean;
     }
+  /** The search for a deadlock has reached a session whose request a leader keeps. */
+  | { readonly to: 'coordinator'; readonly type: 'Probed'; readonly session: number }
   /** The result of a session's one-round commit. */
   | {
       readonly to: 'coordinator';

@@ -24,6 +24,8 @@ export type ToLeaseOwner<Owner extends LeaseOwner> =
       readonly term: Term;
       readonly confirmed: boolean;
     }
+  /** The time has come to serve or remove waiters for locks. */
+  | { readonly to: Owner; readonly type: 'WaitersDue'; readonly group: GroupId }
   /** Propose a batch, without the writes that this leader would refuse. */
   | { readonly to: Owner; readonly type: 'ExecuteBatch'; readonly execution: Execution<Batch> }
   /** An entry was applied, and changed the partition's state from `before` to `after`. */

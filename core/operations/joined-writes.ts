@@ -20,13 +20,14 @@ export function isJoinable(operation: Operation): operation is JoinableOperation
   switch (operation.type) {
     case 'Set':
     case 'Extend':
-    case 'AcquireLock':
     case 'ExtendLock':
     case 'ReleaseLock':
     case 'Prepare':
     case 'Settle':
     case 'CommitAtOnce':
       return operation.ephemeral !== true;
+    case 'AcquireLock':
+      return operation.ephemeral !== true && !operation.waitMs && operation.givesUp !== true;
     case 'Finish':
       return true;
     case 'Delete':
@@ -77,7 +78,8 @@ export type Handled = HandledFields<
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
     Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
     Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    AcquireLock:
+      'resource' | 'owner' | 'expiresMs' | 'claim' | 'waitMs' | 'waitedMs' | 'givesUp' | 'ephemeral';
     ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
     ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
   }

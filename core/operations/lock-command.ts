@@ -39,6 +39,15 @@ export interface AcquireLockOperation {
    * owner that holds the lock gets no new lease.
    */
   readonly claim?: number;
+  /**
+   * Makes the caller a waiter (`actors/locks/lines.ts`). It gets the lock only after earlier waiters, and keeps its place for its
+   * next request with the same owner and claim. The leader answers `busy` only after this time: 0 … `MAX_WAIT_MS`.
+   */
+  readonly waitMs?: number;
+  /** Set by the leader: the least time for which the request has waited, by any clock. */
+  readonly waitedMs?: number;
+  /** The request gets `busy` even if the lock is free. Without `waitMs`, it also ends the waiter's place. */
+  readonly givesUp?: true;
   /** Stored only in the leader's memory, and lost with the leadership; absent for a replicated lock. */
   readonly ephemeral?: true;
 }

@@ -3,13 +3,14 @@
 import type { KeyBound } from '../keys/key-span.js';
 import { MAX_EXPIRES_MS, MAX_VALUE_BYTES } from './key-value-command.js';
 import { MAX_MEMBERS } from './members.js';
-import type {
-  LockNeed,
-  Observation,
-  Participant,
-  PrepareOperation,
-  StagedWrite,
-  TransactionOperation,
+import {
+  MAX_WAIT_MS,
+  type LockNeed,
+  type Observation,
+  type Participant,
+  type PrepareOperation,
+  type StagedWrite,
+  type TransactionOperation,
 } from './transaction-command.js';
 import { brokenText, problemWithName, problemWithPlace } from './validate-name.js';
 
@@ -73,7 +74,11 @@ export function problemWithTransaction(operation: TransactionOperation): string 
       return undefined;
     case 'AcquireTransactionLocks':
       if (operation.needs.length === 0) return 'no locks are asked for';
-      return problemWithNeeds(operation.needs) ?? problemWithDuration('leaseMs', operation.leaseMs);
+      return (
+        problemWithNeeds(operation.needs) ??
+        problemWithDuration('leaseMs', operation.leaseMs) ??
+        problemWithWait(operation.waitMs)
+      );
     case 'ReleaseTransactionLocks':
       if (operation.needs?.length === 0) return 'no locks are named';
       return problemWithNeeds(operation.needs ?? []);
@@ -197,6 +202,11 @@ function problemWithNeeds(needs: readonly LockNeed[]): string | undefined {
 function problemWithDuration(what: string, ms: number): string | undefined {
   if (Number.isSafeInteger(ms) && ms >= 1 && ms <= MAX_EXPIRES_MS) return undefined;
   return `${what} must be a whole number from 1 to ${MAX_EXPIRES_MS}, but is ${ms}`;
+}
+
+export function problemWithWait(ms: number | undefined): string | undefined {
+  if (ms === undefined || (Number.isSafeInteger(ms) && ms >= 0 && ms <= MAX_WAIT_MS)) return undefined;
+  return `waitMs must be a whole number from 0 to ${MAX_WAIT_MS}, but is ${ms}: to wait longer, ask again after each answer`;
 }
 
 function tooMany(what: string, count: number, most: number): string | undefined {

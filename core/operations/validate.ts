@@ -21,7 +21,7 @@ import { problemWithEntityKey } from './validate-entity.js';
 import { problemWithHold } from './validate-hold.js';
 import { brokenText, problemWithName, problemWithPlace } from './validate-name.js';
 import { problemWithSequence } from './validate-sequence.js';
-import { problemWithTransaction } from './validate-transaction.js';
+import { problemWithTransaction, problemWithWait } from './validate-transaction.js';
 import { isAboutHistoryHold } from './hold-command.js';
 import { isKeyRead, isOfFamily, isRangeOperation } from './operation-table.js';
 import { isJoinable, isUnrecorded, operationsIn } from './joined-writes.js';
@@ -174,7 +174,8 @@ function problemWithLock(operation: LockOperation): string | undefined {
   if (length === 0) return 'the owner is empty';
   if (length > MAX_VALUE_BYTES) return tooLarge('owner', length);
   const ofLease = operation.type === 'ReleaseLock' ? undefined : problemWithExpiry(operation.expiresMs);
-  return ofLease ?? problemWithClaim(operation);
+  const ofWait = 'waitMs' in operation ? problemWithWait(operation.waitMs) : undefined;
+  return ofLease ?? ofWait ?? problemWithClaim(operation);
 }
 
 function problemWithClaim({
@@ -228,7 +229,8 @@ export type Handled = HandledFields<
       | 'statement'
       | 'mode'
       | 'ephemeral';
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    AcquireLock:
+      'resource' | 'owner' | 'expiresMs' | 'claim' | 'waitMs' | 'waitedMs' | 'givesUp' | 'ephemeral';
     ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
     ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';

@@ -72,15 +72,17 @@ function acquire(
   command: Stamped,
   operation: AcquireLockOperation,
 ): Change {
-  const { resource, owner, expiresMs, claim } = operation;
+  const { resource, owner, expiresMs, claim, waitedMs = 0 } = operation;
   if (contents.clock?.locksFromMs !== undefined) {
     const leftMs = contents.clock.locksFromMs - contents.clock.nowMs;
     const reason = `a holder from before the restore or recovery may still have it: no lock is granted for ${leftMs} ms`;
     return { contents, outcome: nothing(LockCode.busy), reason };
   }
   const current = mapGet(contents.locks, resource);
+  if (isHeld(current) && isRestored(current))
+    return { contents, outcome: nothing(LockCode.busy), reason: RESTORED };
+  if (operation.givesUp === true) return { contents, outcome: nothing(LockCode.busy) };
   if (isHeld(current)) {
-    if (isRestored(current)) return { contents, outcome: nothing(LockCode.busy), reason: RESTORED };
     if (!valuesEqual(current.owner, owner)) return { contents, outcome: nothing(LockCode.busy) };
     // A holder without a claim can release the lock at any time, so no claim can share it.
     if (claim === undefined || !hasClaims(current))
@@ -90,7 +92,7 @@ function acquire(
         ? prolonged(current, index, command, expiresMs)
         : inherited(current, index, command, expiresMs, claim);
     const entry = { ...claimed, lastModified: nextStamp(contents, command.stampedAt) };
-    const outcome = grant(LockCode.locked, entry, expiresMs, claim);
+    const outcome = grant(LockCode.locked, entry, waitedMs + expiresMs, claim);
     return { contents: withLock(contents, resource, entry), outcome };
   }
   const lastModified = nextStamp(contents, command.stampedAt);
@@ -105,8 +107,26 @@ function acquire(
     lastModified,
     ...(claim !== undefined && { claim }),
   };
-  const outcome = grant(LockCode.locked, entry, expiresMs, claim);
+  const outcome = grant(LockCode.locked, entry, waitedMs + expiresMs, claim);
   return { contents: withLock(floored, resource, entry), outcome };
+}
+
+/** What a request would find now. `own`: its owner holds the lock, and the request has no need to wait for that. */
+export function lockStateFor(
+  contents: Contents,
+  { resource, owner, claim }: AcquireLockOperation,
+): 'free' | 'own' | 'busy' {
+  if (contents.clock?.locksFromMs !== undefined) return 'busy';
+  const current = mapGet(contents.locks, resource);
+  if (!isHeld(current)) return 'free';
+  return valuesEqual(current.owner, owner) && (claim === undefined || hasClaims(current)) ? 'own' : 'busy';
+}
+
+/** Whether a release would end the lease that runs now. */
+export function wouldFree(contents: Contents, { resource, owner, claim }: ReleaseLockOperation): boolean {
+  const current = mapGet(contents.locks, resource);
+  if (!isHeld(current) || !valuesEqual(current.owner, owner)) return false;
+  return claim === undefined || (claim === current.claim && current.isInherited !== true);
 }
 
 /** Passes a held lock to a new claim. The inherited lease covers all that was promised to earlier claims. */
@@ -271,7 +291,8 @@ function nothing(code: LockCode): LockOutcome {
 export type Handled = HandledFields<
   LockOperation,
   {
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    AcquireLock:
+      'resource' | 'owner' | 'expiresMs' | 'claim' | 'waitMs' | 'waitedMs' | 'givesUp' | 'ephemeral';
     ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
     ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';

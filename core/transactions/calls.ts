@@ -113,6 +113,8 @@ export type SessionOperation = KeyValueOperation | LockInTransaction | UnlockInT
 export interface LockInTransaction {
   readonly type: 'LockInTransaction';
   readonly need: LockNeed;
+  /** If the lock is taken, it is refused only when its turn has come, or after this time: 0 … `MAX_WAIT_MS`. Then ask again. */
+  readonly waitMs?: number;
   /** Only for scripts: more locks of the same partition. Takes all of them or none. */
   readonly also?: readonly LockNeed[];
   /** Milliseconds; 0 for the whole session. */

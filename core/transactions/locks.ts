@@ -1,10 +1,13 @@
 /** The locks of a session, as far as it knows: the leaders of the partitions store them, and may have lost them. */
 
 import { emptyOrderedMap, mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
+import { radixForEach } from '../collections/radix-array.js';
 import { monotonicMs } from '../machine/units.js';
 import { KeyValueCode } from '../operations/key-value-command.js';
 import {
   LINE_MS,
+  TransactionCode,
+  type AcquireTransactionLocks,
   type CommittedKey,
   type LockNeed,
   type Participant,
@@ -14,7 +17,7 @@ import {
 import type { LockInTransaction, SessionOperation, UnlockInTransaction } from './calls.js';
 import { baseOf, sameBase } from './key-view.js';
 import { proofOf } from './lock-checks.js';
-import { RENEW_EVERY_MS, SESSION_LEASE_MS, type HeldLock, type KeyView } from './session-state.js';
+import { RENEW_EVERY_MS, SESSION_LEASE_MS, type HeldLock, type KeyView, type Told } from './session-state.js';
 import {
   ask,
   isYielding,
@@ -28,7 +31,7 @@ import {
 import { firstLocks, PART_MARK, type LockParts, type NamedNeed } from './lock-parts.js';
 import { SESSION_LIMITS } from './session-limits.js';
 
-type Wanted = Pick<LockInTransaction, 'need' | 'also' | 'leaseMs' | 'once' | 'ephemeral'>;
+type Wanted = Pick<LockInTransaction, 'need' | 'also' | 'leaseMs' | 'waitMs' | 'once' | 'ephemeral'>;
 
 function nameOfLock(need: LockNeed, { ephemeral }: InSpace): string {
   const space = ephemeral === true ? '~' : ':';
@@ -101,21 +104,49 @@ export function acquire(
   });
   const held = isYielding(turn) ? heldLock(turn, need, space) : undefined;
   session.lockedAt = mapSet(session.lockedAt, nameOfParticipant(participant), participant);
-  ask(
-    turn,
-    { type: 'ForOperation', operationId, operation, step: 'Lock', ...(locks && { locks }) },
-    {
-      type: 'AcquireTransactionLocks',
-      ...participant,
-      transaction: session.id,
-      needs,
-      leaseMs: leaseMs === 0 ? SESSION_LEASE_MS : leaseMs,
-      ...(once && { once }),
-      ...(isShownMore && { show: true }),
-      ...(isYielding(turn) && { yields: true }),
-      ...(held !== undefined && proofOf([held])),
-    },
-  );
+  const request: AcquireTransactionLocks = {
+    type: 'AcquireTransactionLocks',
+    ...participant,
+    transaction: session.id,
+    needs,
+    leaseMs: leaseMs === 0 ? SESSION_LEASE_MS : leaseMs,
+    ...(once && { once }),
+    ...(isShownMore && { show: true }),
+    ...(isYielding(turn) && { yields: true }),
+    ...(held !== undefined && proofOf([held])),
+  };
+  const asked = {
+    type: 'ForOperation',
+    operationId,
+    operation,
+    step: 'Lock',
+    ...(locks && { locks }),
+  } as const;
+  const waitMs = Math.min(wanted.waitMs ?? 0, context.longestWaitMs ?? 0);
+  if (waitMs === 0 || isYielding(turn)) ask(turn, asked, request);
+  else ask(turn, { ...asked, waiting: request }, { ...request, waitMs });
+}
+
+/**
+ * Asks for whom the operations wait whose requests a leader keeps. The lock may have passed to another transaction since they were
+ * refused, and leaders do not report that: each hand-over would cost a message for each waiter.
+ */
+export function askForBlockers(turn: SessionTurn): void {
+  radixForEach(turn.session.asks, (asked) => {
+    if (asked.type !== 'ForOperation' || asked.waiting === undefined) return;
+    ask(turn, { type: 'Blocker', operationId: asked.operationId }, { ...asked.waiting, once: true });
+  });
+}
+
+/** Starts a search for a deadlock if the operation waits for another transaction than was known. */
+export function blockerTold(turn: SessionTurn, operationId: string, told: Told): void {
+  const { session, context } = turn;
+  if (told.type !== 'Told' || told.outcome.family !== 'transaction') return;
+  const { code, blocker } = told.outcome;
+  if (code !== TransactionCode.alreadyLocked || blocker === undefined) return;
+  const isKnown = session.waits?.on === blocker && session.waits.until > context.now.monotonic;
+  if (!isKnown && mapGet(session.operations, operationId)?.callers !== undefined)
+    noteWait(turn, operationId, blocker);
 }
 
 /** Requests the lock of an operation's key, for the whole session. */
@@ -136,6 +167,8 @@ export function lockGranted(
   const space = spaceOf(wanted);
   const { participant, here } = requestedLocks(turn, operation, locks);
   for (const each of here) recordLock(turn, each, leaseMs, participant, granted);
+  // Others may wait for this lock, while another operation of the session waits for them.
+  askForBlockers(turn);
   if (keys.length === 0) return;
   const { session } = turn;
   const { shownValues } = turn.context.limits ?? SESSION_LIMITS;
@@ -221,8 +254,11 @@ export function lockRefused(
   operation: SessionOperation,
   on: TransactionId,
 ): void {
-  const { session, context, effects } = turn;
-  if (session.phase.type !== 'Open' || wantedBy(operation).once === true) return;
+  if (wantedBy(operation).once !== true) noteWait(turn, operationId, on);
+}
+
+function noteWait({ session, context, effects }: SessionTurn, operationId: string, on: TransactionId): void {
+  if (session.phase.type !== 'Open') return;
   session.waits = { on, operationId, until: monotonicMs(context.now.monotonic + LINE_MS) };
   effects.push({ type: 'Waits', on });
 }

@@ -18,6 +18,7 @@ import type {
   Value,
 } from '../operations/key-value-command.js';
 import type {
+  AcquireTransactionLocks,
   LockNeed,
   Participant,
   RangeObservation,
@@ -200,7 +201,11 @@ export type Asked =
       readonly locks?: LockParts;
       /** For a scan of a key space that is divided into ranges: the part of the scan that this request covers. */
       readonly part?: ScanOperation;
+      /** The request, if the leader may keep it. */
+      readonly waiting?: AcquireTransactionLocks;
     }
+  /** Asks for whom an operation waits by now. */
+  | { readonly type: 'Blocker'; readonly operationId: string }
   | { readonly type: 'ForFinalizing'; readonly step: FinalizingStep; readonly job: number }
   | { readonly type: 'Renewal' };
 
@@ -232,6 +237,8 @@ export type SessionInput =
   /** The result of its one-round commit. */
   | { readonly type: 'Voted'; readonly verdict: Verdict }
   | { readonly type: 'TimeCame' }
+  /** The search for a deadlock has reached the session. */
+  | { readonly type: 'Probed' }
   /** Aborts the transaction: it is the victim of a deadlock, or its script has ended. */
   | { readonly type: 'Condemned'; readonly reason: string };
 
@@ -267,6 +274,8 @@ export interface SessionContext {
   readonly validatesExpiry?: boolean;
   /** The most keys that a session may write, and locks that it may hold; 0 or absent for no limit. */
   readonly maxMutations?: number;
+  /** The longest wait of one request for a lock; 0 or absent if leaders keep no requests. */
+  readonly longestWaitMs?: number;
   /** Absent for the defaults. */
   readonly limits?: SessionLimits;
   /** A partition's applied index, as far as this node knows. */

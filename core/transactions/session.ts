@@ -15,7 +15,7 @@ import type { SessionOptions } from './calls.js';
 import { conclude, jobAnswered, nextRetryOf, retryJobs } from './commit.js';
 import { abandon, finalize, stepCommit } from './finalize.js';
 import { answerOf, answerLateCallers } from './verdict.js';
-import { renewLocks } from './locks.js';
+import { askForBlockers, blockerTold, renewLocks } from './locks.js';
 import { operate, operationAnswered } from './operate.js';
 import type { Verdict } from './commit-state.js';
 import type { SessionContext, SessionInput, SessionState, SessionStep } from './session-state.js';
@@ -77,6 +77,7 @@ function handle(turn: SessionTurn, input: SessionInput): void {
       session.asks = radixDelete(session.asks, input.ask);
       const { told } = input;
       if (asked.type === 'ForOperation') operationAnswered(turn, asked, told);
+      if (asked.type === 'Blocker') blockerTold(turn, asked.operationId, told);
       if (asked.type !== 'ForFinalizing') return;
       const outcome = told.type === 'Told' ? told.outcome : undefined;
       const isByPartition = told.type === 'Told' && told.isByPartition;
@@ -86,6 +87,8 @@ function handle(turn: SessionTurn, input: SessionInput): void {
       return stepCommit(turn, (commit) => conclude(commit, input.verdict));
     case 'TimeCame':
       return timeCame(turn);
+    case 'Probed':
+      return askForBlockers(turn);
     case 'Condemned':
       return abandon(turn, { type: 'Aborted', refusal: 'conflict', reason: input.reason });
     default:

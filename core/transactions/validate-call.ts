@@ -3,6 +3,7 @@
 import { problemWith, problemWithId } from '../operations/validate.js';
 import { MAX_SHORT_LEASE_MS } from '../operations/key-value-command.js';
 import { brokenText, problemWithName, problemWithPlace } from '../operations/validate-name.js';
+import { problemWithWait } from '../operations/validate-transaction.js';
 import type { RequestId } from '../operations/command.js';
 import type { LockNeed } from '../operations/transaction-command.js';
 import type { SessionOperation } from './calls.js';
@@ -28,7 +29,7 @@ function problemWithOperation(operation: SessionOperation): string | undefined {
       if (!Number.isSafeInteger(leaseMs) || leaseMs > MAX_SHORT_LEASE_MS) {
         return `the lease of a lock must be a whole number of milliseconds up to ${MAX_SHORT_LEASE_MS}, but is ${leaseMs}`;
       }
-      return problemWithNeed(operation.need);
+      return problemWithWait(operation.waitMs) ?? problemWithNeed(operation.need);
     }
     case 'UnlockInTransaction':
       return problemWithNeed(operation.need);

@@ -15,6 +15,8 @@ export const FEATURES = {
   sharedCommits: 9,
   // A request for a lock names the claim of its handle, and a lock keeps the leases that earlier claims count on.
   lockClaims: 9,
+  // A leader keeps a request for a lock until its turn comes.
+  lockWaiters: 9,
   // A write carries its client's mark, and is refused if the retry records since then are gone.
   marks: 9,
   // Backups have the leases of held locks.

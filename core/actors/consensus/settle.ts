@@ -110,6 +110,8 @@ function remindActors(turn: Turn, { raft: { group }, before, ledIn, timing }: Op
   if (now >= (keyValues?.ephemeral.checkAt ?? Infinity))
     send(turn, { to: 'key-values', type: 'Sweep', group });
   if (now >= (keyValues?.replies?.dueAt ?? Infinity)) send(turn, { to: 'key-values', type: 'Sweep', group });
+  if (now >= (keyValues?.waitersAt ?? Infinity)) send(turn, { to: 'key-values', type: 'WaitersDue', group });
+  if (now >= (locks?.waitersAt ?? Infinity)) send(turn, { to: 'locks', type: 'WaitersDue', group });
   if (now >= (locks?.ephemeral.checkAt ?? Infinity)) send(turn, { to: 'locks', type: 'Sweep', group });
   if (isNew || resolver?.unresolved === undefined || resolver.unresolved.wakeAt !== undefined) {
     send(turn, { to: 'intent-resolver', type: 'Resolve', group });

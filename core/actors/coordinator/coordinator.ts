@@ -46,6 +46,8 @@ export function receive(turn: Turn, own: Coordinator, message: ToCoordinator): v
       return commitReady(turn, own, message.ready, message.site, message.mayShare);
     case 'Voted':
       return step(turn, own, message.session, { type: 'Voted', verdict: message.verdict });
+    case 'Probed':
+      return step(turn, own, message.session, { type: 'Probed' });
     case 'DiscardSession':
       return discard(turn, own, message.handle);
     case 'TimerDue':

@@ -9,6 +9,9 @@
  * finds the same deadlock chooses the same victim. The victim's node aborts it, unless it has stopped waiting for that
  * transaction by then.
  *
+ * While a leader keeps a session's request, the lock may pass to another transaction. So a session that a probe reaches asks again for
+ * whom it waits, and starts a probe of its own if that has changed.
+ *
  * A lost probe does no harm, because each repeated request starts a new probe. A probe that meets a cycle in which it did not
  * start ends there: the sessions of the cycle send their own probes. What a session waits for may change while the probe is
  * elsewhere. So a transaction is aborted needlessly only if another transaction has stopped asking for a lock without ending.
@@ -16,14 +19,14 @@
 
 import { compareTimestamps } from '../../clock/hybrid-clock.js';
 import { mapGet } from '../../collections/ordered-map.js';
-import { radixGet } from '../../collections/radix-array.js';
+import { radixForEach, radixGet } from '../../collections/radix-array.js';
 import type { NodeId } from '../../machine/units.js';
 import { MAX_PATH, type Condemn, type WaitProbe } from '../../messages/node-message.js';
 import { memberOf } from '../../placement/roster.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import { timestampOf } from '../../transactions/names.js';
 import { sendAtOnce } from '../outbox.js';
-import type { Turn } from '../turn.js';
+import { send, type Turn } from '../turn.js';
 import { rosterOf } from '../views.js';
 import type { Coordinator } from './state.js';
 
@@ -49,6 +52,9 @@ export function probe(
       sendTo(turn, node, { type: 'WaitProbe', path: way, on: next });
       return undefined;
     }
+    const session = mapGet(own.numbers, next);
+    if (session !== undefined && next !== way[0] && hasKeptRequest(own, session))
+      send(turn, { to: 'coordinator', type: 'Probed', session });
     const waitsFor = awaitedBy(turn, own, next);
     if (waitsFor === undefined) return undefined;
     if (next === way[0]) return waitsFor === way[1] ? found(turn, own, way) : undefined;
@@ -101,6 +107,13 @@ function awaitedBy(
   const number = mapGet(numbers, transaction);
   const waits = number === undefined ? undefined : radixGet(sessions, number)?.waits;
   return waits !== undefined && waits.until > now.monotonic ? waits.on : undefined;
+}
+
+function hasKeptRequest({ sessions }: Coordinator, number: number): boolean {
+  let isFound = false;
+  const asks = radixGet(sessions, number)?.asks;
+  if (asks !== undefined) radixForEach(asks, (asked) => void (isFound ||= 'waiting' in asked));
+  return isFound;
 }
 
 /** The node that has the session. */

@@ -40,6 +40,7 @@ import { isEnabled } from '../../versions/cluster-version.js';
 import { isLastRelease } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { basisOf, groupView, hasRecentIndex, isHosted, mapOf } from '../views.js';
+import { longestWaitMs } from '../waiters.js';
 import { refuse, tell, tooLate, wishOf } from './answers.js';
 import { probe, type Victim } from './deadlocks.js';
 import { hasReleasedLocks, lockedTooLate, RELEASE_TIMEOUT_MS } from './late-locks.js';
@@ -136,6 +137,7 @@ export function step(
     validatesExpiry: isEnabled(turn, 'validatedExpiry'),
     observesBuckets: isEnabled(turn, 'bucketObservations'),
     limits: turn.limits,
+    longestWaitMs: longestWaitMs(turn),
     maxMutations: turn.options.maxTransactionMutations,
     appliedOf: (group) => {
       if (isHosted(turn, group)) return groupView(turn, group).partition.applied;

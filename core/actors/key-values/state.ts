@@ -3,7 +3,6 @@
 import type { LogIndex, MonotonicMs, Term } from '../../machine/units.js';
 import { newLeaderState, type LeaderActor, type LeaderState } from '../leader-state.js';
 import type { EndedTransactions } from './ended-transactions.js';
-import type { LockTable } from './lock-table.js';
 import type { Waiting } from './blocked-operations.js';
 import type { DeadSearch } from '../../partition/dead/search.js';
 
@@ -11,8 +10,6 @@ export type KeyValues = LeaderActor<KeyValuesState>;
 
 /** The state of the key-values actor. Its inherited `leases` cover keys with a time to live, and holds. */
 export interface KeyValuesState extends LeaderState {
-  /** The locks of transactions; undefined until one is asked for. */
-  readonly locks: TransactionLocks | undefined;
   /** The recently ended transactions, whose late lock requests are refused. Absent until the first is recorded. */
   readonly ended?: EndedTransactions;
   /** The transactions that had locks in a key range when it moved to another partition; absent for none. */
@@ -67,13 +64,7 @@ export interface Trimming {
   readonly proposed: LogIndex;
 }
 
-/** Locks on ephemeral keys have a separate table. */
-export interface TransactionLocks {
-  readonly persistent?: LockTable;
-  readonly ephemeral?: LockTable;
-}
-
 /** The state for a leadership that begins now. */
 export function newKeyValues(term: Term, since: MonotonicMs): KeyValuesState {
-  return { ...newLeaderState('key', term, since), locks: undefined, waiting: undefined };
+  return { ...newLeaderState('key', term, since), waiting: undefined };
 }

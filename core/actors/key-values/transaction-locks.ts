@@ -3,16 +3,16 @@
  *
  * They only reduce contention. Reads are validated when a transaction commits, so a lost lock costs only an abort. Overlapping
  * locks of different transactions exclude each other unless both are shared. A transaction that finds a lock taken keeps a place
- * in the queue for as long as it repeats its request, and later transactions do not overtake it. The exception is a transaction
+ * in the queue for as long as its request waits or is repeated, and later transactions do not overtake it. The exception is a transaction
  * that holds a lock for which the queued transaction waits: otherwise the two would deadlock.
  *
  * The table is pure. A request costs O(log n) for each lock that it asks for, and for each overlapping entry. Expired entries are
  * dropped along the way.
  */
 
-import { mapForEach, mapGet, mapSet } from '../../collections/ordered-map.js';
+import { mapForEach, mapGet } from '../../collections/ordered-map.js';
 import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import { LINE_MS, type LockNeed, type TransactionId } from '../../operations/transaction-command.js';
+import { type LockNeed, type TransactionId } from '../../operations/transaction-command.js';
 import {
   forEachMeeting,
   hold,
@@ -22,7 +22,9 @@ import {
   lineUp,
   lockName,
   nameOf,
-  withEnd,
+  withRenewedPlace,
+  withoutRequests,
+  type Claim,
   withoutLock,
   withoutOver,
   withoutPlace,
@@ -31,7 +33,7 @@ import {
   type LockTable,
   type Need,
   type Place,
-} from './lock-table.js';
+} from '../lock-table.js';
 
 export type Acquired =
   | { readonly type: 'Locked'; readonly table: LockTable }
@@ -55,25 +57,14 @@ export function acquireLocks(
   maxLocks: number,
 ): Acquired {
   const table = withoutOver(before, now);
-  const wanted = needs.map((need) => ({ need, interval: intervalOf(need), shared: isShared(need) }));
-  // The mode is part of the queue entry's name. An entry for a shared lock lets other shared requests pass, so it must not be
-  // reused for an exclusive request.
-  const names = wanted.map(({ need, shared }) => (shared ? `shared ${nameOf(need)}` : nameOf(need)));
-  const name = `${transaction}\0${names.join('\0\0')}`;
+  const wanted = wantedOf(needs);
+  const name = placeName(transaction, wanted);
   const place = mapGet(table.places, name);
-  const inTheWay =
-    firstOf(wanted, (one) => holderOf(table, transaction, one, now)) ??
-    firstOf(wanted, (one) => aheadOf(table, transaction, place?.number ?? table.next, one, now));
-  if (inTheWay !== undefined) {
-    if (place !== undefined) {
-      const kept = { ...place, endsAt: monotonicMs(now + LINE_MS) };
-      const byEnd = withEnd(table.byEnd, place, kept);
-      return {
-        type: 'Taken',
-        table: { ...table, places: mapSet(table.places, name, kept), byEnd },
-        ...inTheWay,
-      };
-    }
+  const obstacle = obstacleTo(table, transaction, wanted, place?.number ?? table.next, now);
+  if (obstacle !== undefined) {
+    const inTheWay = { by: obstacle.by, need: obstacle.of.need };
+    if (place !== undefined)
+      return { type: 'Taken', table: withRenewedPlace(table, place, now), ...inTheWay };
     if (once === true) return { type: 'Taken', table, ...inTheWay };
     if (table.size + needs.length > maxLocks) return { type: 'Full', table };
     return { type: 'Taken', table: lineUp(table, name, transaction, wanted, now), ...inTheWay };
@@ -86,6 +77,61 @@ export function acquireLocks(
     next = hold(next, transaction, need, interval, shared, endsAt, yields);
   }
   return { type: 'Locked', table: next };
+}
+
+function wantedOf(needs: readonly LockNeed[]): readonly Need[] {
+  return needs.map((need) => ({ need, interval: intervalOf(need), shared: isShared(need) }));
+}
+
+/**
+ * The mode is part of the queue entry's name. An entry for a shared lock lets other shared requests pass, so it must not be reused
+ * for an exclusive request.
+ */
+function placeName(transaction: TransactionId, wanted: readonly Need[]): string {
+  const names = wanted.map(({ need, shared }) => (shared ? `shared ${nameOf(need)}` : nameOf(need)));
+  return `${transaction}\0${names.join('\0\0')}`;
+}
+
+export function placeFor(table: LockTable, { transaction, needs }: Wanted): Place | undefined {
+  return mapGet(table.places, placeName(transaction, wantedOf(needs)));
+}
+
+/** The transaction that keeps a waiter from its locks; undefined if its turn has come. */
+export function blockerOf(table: LockTable, place: Place, now: MonotonicMs): TransactionId | undefined {
+  return obstacleTo(table, place.transaction, place.claims, place.number, now)?.by;
+}
+
+/** A holder of one of the locks, or else a transaction that has arrived earlier and waits for one. */
+function obstacleTo<Wish extends Omit<Need, 'need'>>(
+  table: LockTable,
+  transaction: TransactionId,
+  wanted: readonly Wish[],
+  arrival: number,
+  now: MonotonicMs,
+): InTheWay<Wish> | undefined {
+  return (
+    firstOf(wanted, (one) => holderOf(table, transaction, one, now)) ??
+    firstOf(wanted, (one) => aheadOf(table, transaction, arrival, one, now))
+  );
+}
+
+/** Makes the requests due whose turn has come, now that a lock or a place in this interval has gone. */
+export function withTurnsIn(before: LockTable, freed: KeyInterval, now: MonotonicMs): LockTable {
+  const coversAll = (one: HeldLock | Claim): boolean => !one.shared && contains(one.interval, freed);
+  if (firstHeld(before, freed, coversAll) !== undefined) return before;
+  let table = before;
+  forEachMeeting(before.line, freed, (claim) => {
+    const place = mapGet(table.places, claim.place) as Place;
+    if (blockerOf(before, place, now) !== undefined) return true;
+    table = withoutRequests(table, place, now);
+    return !coversAll(claim);
+  });
+  return table;
+}
+
+function contains(outer: KeyInterval, inner: KeyInterval): boolean {
+  const endsLater = outer.to === undefined || (inner.to !== undefined && inner.to <= outer.to);
+  return outer.from <= inner.from && endsLater && (outer.keySpace ?? inner.keySpace) === inner.keySpace;
 }
 
 /** Releases these locks of a transaction. If `needs` is undefined, releases all its locks and queue entries. */
@@ -138,19 +184,18 @@ export function lockAgainstRead(
   );
 }
 
-interface InTheWay {
+interface InTheWay<Wish> {
   readonly by: TransactionId;
-  /** The target of the lock. */
-  readonly need: LockNeed;
+  readonly of: Wish;
 }
 
-function firstOf(
-  needs: readonly Need[],
-  find: (need: Need) => TransactionId | undefined,
-): InTheWay | undefined {
-  for (const each of needs) {
-    const by = find(each);
-    if (by !== undefined) return { by, need: each.need };
+function firstOf<Wish>(
+  wanted: readonly Wish[],
+  find: (one: Wish) => TransactionId | undefined,
+): InTheWay<Wish> | undefined {
+  for (const one of wanted) {
+    const by = find(one);
+    if (by !== undefined) return { by, of: one };
   }
   return undefined;
 }
@@ -171,7 +216,7 @@ function firstHeld(
 function holderOf(
   table: LockTable,
   transaction: TransactionId,
-  { interval, shared }: Need,
+  { interval, shared }: Omit<Need, 'need'>,
   now: MonotonicMs,
 ): TransactionId | undefined {
   return firstHeld(
@@ -186,7 +231,7 @@ function aheadOf(
   table: LockTable,
   transaction: TransactionId,
   arrival: number,
-  { interval, shared }: Need,
+  { interval, shared }: Omit<Need, 'need'>,
   now: MonotonicMs,
 ): TransactionId | undefined {
   let found: TransactionId | undefined;

@@ -25,7 +25,7 @@ import {
   type HeldLock,
   type KeyInterval,
   type LockTable,
-} from './lock-table.js';
+} from '../lock-table.js';
 import { acquireLocks, type Acquired } from './transaction-locks.js';
 import { keysToWrite } from '../../partition/written-keys.js';
 

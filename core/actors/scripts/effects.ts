@@ -50,6 +50,7 @@ import {
   type Wait,
 } from './state.js';
 import { mapOf } from '../views.js';
+import { longestWaitMs } from '../waiters.js';
 
 type PointRead = GetOperation | ExistsOperation;
 
@@ -186,27 +187,32 @@ export function lockNext(
   own: Scripts,
   site: CallSite,
   [next]: readonly LockInTransaction[],
+  waitMs: number = 0,
 ): void {
   if (next === undefined) return answered(turn, own, site, { type: 'Begun' });
   const { once: _once, ...queued } = next;
-  operate(turn, own, site, turn.options.scriptLockWaitMs > 0 ? queued : next);
+  operate(turn, own, site, turn.options.scriptLockWaitMs > 0 ? { ...queued, waitMs } : next);
 }
 
 function lockWaitMs({ options }: Turn, effect: BeginEffect): number {
   return Math.min(options.scriptLockWaitMs, effect.options.timeoutMs);
 }
 
-const MAX_LOCK_PAUSE_MS = 20;
+/** The pause between a script's requests for a lock while an upgrade is pending. A leader of the previous release answers at once. */
+const LOCK_PAUSE_MS = 5;
 
-/** Lets a script ask again for a lock that is taken, which keeps its place in the queue. Returns false if it has waited enough. */
+/** Lets a script wait at the leader for a lock that is taken. Returns false if it has waited enough. */
 function waitForLock(turn: Turn, own: Scripts, site: CallSite, run: ScriptRun): boolean {
-  const { effect, lockingSince } = run.waits[site.place] as Wait;
-  if (effect.type !== 'Begin' || lockingSince === undefined) return false;
-  const waitedMs = turn.now.monotonic - lockingSince;
-  if (waitedMs >= lockWaitMs(turn, effect)) return false;
-  const continueAt = monotonicMs(turn.now.monotonic + Math.min(2 + (waitedMs >> 4), MAX_LOCK_PAUSE_MS));
-  saveRun(own, site.run, { ...run, continueAt });
-  setAlarm(own, site.run, continueAt);
+  const { effect, lockingSince, locks } = run.waits[site.place] as Wait;
+  if (effect.type !== 'Begin' || lockingSince === undefined || locks === undefined) return false;
+  const leftMs = Math.ceil(lockingSince + lockWaitMs(turn, effect) - turn.now.monotonic);
+  if (leftMs <= 0) return false;
+  if (longestWaitMs(turn) > 0) lockNext(turn, own, site, locks, leftMs);
+  else {
+    const continueAt = monotonicMs(turn.now.monotonic + LOCK_PAUSE_MS);
+    saveRun(own, site.run, { ...run, continueAt });
+    setAlarm(own, site.run, continueAt);
+  }
   return true;
 }
 
@@ -377,7 +383,10 @@ export function beginAgain(turn: Turn, own: Scripts, number: number, run: Script
   const { evaluation, effects } = restart.step;
   const effect = effects[0] as BeginEffect;
   const round = run.round + 1;
-  const again = newRun({ ...run, evaluation, waits: [{ effect }], round }, undefined);
+  const again = {
+    ...newRun({ ...run, evaluation, waits: [{ effect }], round }, undefined),
+    claimed: run.claimed,
+  };
   const mayRestart =
     effect.options.locking === 'pessimistic' && turn.now.monotonic - restart.at < lockWaitMs(turn, effect);
   saveRun(own, number, mayRestart ? { ...again, restart } : again);

@@ -35,7 +35,7 @@ import { keepableSet, KEY_OPERATIONS, SET } from '../operations/key-operations.j
 import { OUTCOME, PAGE } from '../operations/outcomes.js';
 import { LOCK_NEED } from '../operations/transaction-parts.js';
 import type { Codec, Field } from '../schema/field.js';
-import { bool, called, choice, code, declared, signed, text } from '../schema/kinds.js';
+import { bool, called, choice, code, declared, signed, text, unsigned } from '../schema/kinds.js';
 import { message, messages, within } from '../schema/message.js';
 import { oneOf, type Alternatives } from '../schema/one-of.js';
 import { explicitText, optional, orElse } from '../schema/optional.js';
@@ -60,6 +60,7 @@ const LOCKS = messages<Omit<LockInTransaction, 'also' | 'once'> | UnlockInTransa
     need: part(1, LOCK_NEED),
     leaseMs: signed(2), // Only to lock.
     ephemeral: optional(bool(3)),
+    waitMs: optional(unsigned(4)), // How long the request may wait for its turn.
   },
   UnlockInTransaction: {
     type: 'UnlockInTransaction',

@@ -25,7 +25,17 @@ const serial = optional(unsigned<number>(5)); // Numbers the extensions of a cla
 
 /** Acquires, extends, releases or reads a lock. The field of the enclosing message says which of these. */
 export const LOCK_OPERATIONS = messages<LockOperation>('LockOperation', {
-  AcquireLock: { type: 'AcquireLock', resource, owner, expiresMs, claim, ephemeral: EPHEMERAL },
+  AcquireLock: {
+    type: 'AcquireLock',
+    resource,
+    owner,
+    expiresMs,
+    claim,
+    waitMs: explicitUnsigned(6), // The caller waits for its turn. Only on the way to the leader.
+    waitedMs: optional(unsigned(7)), // How long the request has waited at the leader.
+    givesUp: optional(bool(8)), // The request is refused even if the lock is free.
+    ephemeral: EPHEMERAL,
+  },
   ExtendLock: { type: 'ExtendLock', resource, owner, expiresMs, claim, serial, ephemeral: EPHEMERAL },
   ReleaseLock: { type: 'ReleaseLock', resource, owner, claim, ephemeral: EPHEMERAL },
   GetLock: { type: 'GetLock', resource, ephemeral: EPHEMERAL },

@@ -18,6 +18,8 @@ export interface CallRules<Result> {
   wasHarmless?(result: Result): boolean;
   /** The call needs no room: it keeps or ends earlier work, or it only waits for news. */
   readonly goesFirst: boolean;
+  /** The node may keep the call until a lock is free. It then takes no room from other calls, and its time says nothing of the node. */
+  readonly waits?: boolean;
   /** The commands in a batch. Default: 1. */
   readonly work?: number | undefined;
   /**
@@ -164,6 +166,7 @@ export class Attempts<Result> {
         if (!hasRoom || ((isSilent || window.isOverloaded(now)) && !this.pacing.payForSecondAttempt()))
           return this.tell({ type: 'PassedOver', reason, isSent: false, isSilent: false });
       }
+      if (this.rules.waits === true) return this.send(plan, window, now);
       if (hasRoom) {
         window.enter(now, work);
         return this.send(plan, window, now);
@@ -220,7 +223,7 @@ export class Attempts<Result> {
       clearTimeout(timer);
       signal?.removeEventListener('abort', cancelled);
       const verdict = rules.judge(result);
-      window.leave(startedAt, rules.work ?? 1, signOf(verdict, isLate));
+      if (rules.waits !== true) window.leave(startedAt, rules.work ?? 1, signOf(verdict, isLate));
       const isHarmless =
         verdict === 'overloaded' || (verdict === 'failed' && rules.wasHarmless?.(result) === true);
       const isAwaited = this.waiter === waiter;

@@ -134,6 +134,7 @@ export function openLimits(
         ),
         gauge('wavetank_batch_rows_under_way', 'Rows of batches that are worked on.', turns.underWay()),
         gauge('wavetank_batch_rows_waiting', 'Rows of batches that wait for their turn.', turns.waiting()),
+        gauge('wavetank_lock_waiters', 'Requests of clients that wait for a lock.', gate.lockWaiters),
         ...gate.metrics(),
       ]),
     close() {

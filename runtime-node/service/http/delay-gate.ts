@@ -50,6 +50,8 @@ const PROMPT_INTERVALS = 100;
 export class DelayGate {
   /** The requests of callers that do not read `retryAfterMs`. */
   readonly waiting: WaitingCallers;
+  /** The store's requests that wait for a lock. They are no work under way. */
+  lockWaiters: number = 0;
   /** Set from the start of `tentatively` until its request is checked. */
   private trial: { readonly place: Place; isRefused: boolean } | undefined;
   private readonly limit: WorkLimit;

@@ -17,6 +17,8 @@ export interface HttpCall {
   /** JSON text; undefined for a GET. */
   readonly body: string | undefined;
   readonly mayJoin: boolean;
+  /** The node may keep the call until a lock is free. */
+  readonly waits?: boolean;
   /** The call waits only for a small share of this for others to join it. */
   readonly timeoutMs: number;
 }
@@ -45,7 +47,23 @@ interface Queue {
   readonly connections: Connections;
 }
 
+/** So many calls that wait for locks each get a connection. The node then notices at once if one of them is cancelled. */
+const WAITING_ALONE = 64;
+
 export function createHttpCalls(connections: Connections): HttpCalls {
+  // Other calls would take the open requests of waiters for a sign of load, and wait to share a request.
+  const [prompt, waiting] = [createLane(connections, 1), createLane(connections, WAITING_ALONE)];
+  return {
+    send: (call, done) => (call.waits === true ? waiting : prompt).send(call, done),
+    close() {
+      prompt.close();
+      waiting.close();
+    },
+  };
+}
+
+/** @param joinsFrom the number of calls in progress from which further ones are joined. */
+function createLane(connections: Connections, joinsFrom: number): HttpCalls {
   const queues = new Map<string, Queue>();
   const aloneUntil = new Map<string, number>();
   /** A cache of parsed URLs, by endpoint and path. It stays small, because there are few of both. */
@@ -131,7 +149,8 @@ export function createHttpCalls(connections: Connections): HttpCalls {
   }
 
   function isJoined({ endpoint, body, mayJoin }: HttpCall): boolean {
-    if (!mayJoin || underWay === 0 || body === undefined || body.length > MAX_BODY_CHARACTERS) return false;
+    if (!mayJoin || underWay < joinsFrom || body === undefined || body.length > MAX_BODY_CHARACTERS)
+      return false;
     const until = aloneUntil.get(endpoint);
     return until === undefined || until <= performance.now();
   }

@@ -35,7 +35,7 @@ import type {
   OperationId,
   Prepared,
 } from './port.js';
-import { changesSomething, goesFirst, hasRows, isDoneOnce, isMustRetry } from './request.js';
+import { changesSomething, goesFirst, hasRows, isDoneOnce, isMustRetry, lockWaitOf } from './request.js';
 import { parseObject, retryAfterIn, type Fields } from '../../service/client/json-body.js';
 import { routeOf } from './rest-route.js';
 import { createRoutes, firstLeaderIn } from './routes.js';
@@ -139,6 +139,7 @@ export function createHttpPort(
     let place: number | undefined = placeNamed(near);
     let mayJoin = !hasRows(ask);
     let lost = 0;
+    const waits = lockWaitOf(ask) > 0;
     const isShared = scriptNode?.takes(ask) === true;
     const marked = markedCall(marks, ask);
     const attempts = new Attempts<Attempt<A>>(pacing, {
@@ -146,6 +147,7 @@ export function createHttpPort(
       wasHarmless: (result) =>
         result.type === 'Failed' ? !result.sent : result.type === 'Answered' && result.isUnexecuted === true,
       goesFirst: goesFirst(ask),
+      waits,
       awaitsNewest: changesSomething(ask) && !isDoneOnce(ask),
     });
 
@@ -197,15 +199,18 @@ export function createHttpPort(
         let end: (reason: string) => void;
         const sendOnce = (renewals: number): void => {
           const mark = marked?.send();
-          end = calls.send({ endpoint, path, body: withMark(body, mark), mayJoin, timeoutMs }, (got) => {
-            if (mark === undefined) return done(take(got));
-            const news = newsIn(got);
-            const verdict = marked?.ended(mark, news);
-            if (verdict === 'renewed' && renewals < RENEWALS_AT_ONCE) return sendOnce(renewals + 1);
-            const result = take(got);
-            if (result.type !== 'Answered' || !isMustRetry(ask, result.answer)) return done(result);
-            done({ ...result, isUnexecuted: news.isUnexecuted, isForgotten: verdict === 'forgotten' });
-          });
+          end = calls.send(
+            { endpoint, path, body: withMark(body, mark), mayJoin, waits, timeoutMs },
+            (got) => {
+              if (mark === undefined) return done(take(got));
+              const news = newsIn(got);
+              const verdict = marked?.ended(mark, news);
+              if (verdict === 'renewed' && renewals < RENEWALS_AT_ONCE) return sendOnce(renewals + 1);
+              const result = take(got);
+              if (result.type !== 'Answered' || !isMustRetry(ask, result.answer)) return done(result);
+              done({ ...result, isUnexecuted: news.isUnexecuted, isForgotten: verdict === 'forgotten' });
+            },
+          );
         };
         sendOnce(0);
         return (reason) => end(reason);
@@ -253,7 +258,7 @@ const ADMISSION_WAIT_MS = 5_000;
 
 /** How long the node itself may wait before it answers. */
 function waitMsOf(ask: ClientRequest): number {
-  if (ask.type !== 'Begin') return 0;
+  if (ask.type !== 'Begin') return lockWaitOf(ask);
   const { admissionWaitMs } = (ask as BeginRequest).options;
   return admissionWaitMs > 0 ? admissionWaitMs : ADMISSION_WAIT_MS;
 }

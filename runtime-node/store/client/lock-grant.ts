@@ -9,7 +9,7 @@
 import { LockCode, type ExtendLockOperation } from '../../../core/operations/lock-command.js';
 import { isWavetankError, WavetankError } from '../../service/client/error.js';
 import { leaseClock, type Lease } from './lease.js';
-import { keyOf, randomNumber, type LockTarget, type Send } from './lock-order.js';
+import { keyOf, type LockTarget, type Send } from './lock-order.js';
 import type { Settled } from './port.js';
 import { suspendedMs } from './suspension.js';
 
@@ -48,16 +48,23 @@ export interface Busy {
   readonly reason: string | undefined;
 }
 
+/** What one request for a lock asks for. All requests of a waiter have one claim, by which the leader knows its place. */
+export interface Wish {
+  readonly expiresMs: number;
+  readonly claim: number;
+  readonly waitMs?: number;
+}
+
 /** Asks for the lock. */
 export async function askForGrant(
   send: Send,
   target: LockTarget,
-  expiresMs: number,
+  wish: Wish,
   isNamed: boolean,
 ): Promise<Grant | Busy> {
-  const claim = randomNumber();
+  const { expiresMs, claim } = wish;
   const suspendedBefore = suspendedMs();
-  const { answer, startedAt } = await send({ type: 'AcquireLock', ...target, expiresMs, claim });
+  const { answer, startedAt } = await send({ type: 'AcquireLock', ...target, ...wish });
   // Without a claim, a repeated answer does not say what was granted, and no answer of release 0.7.0 does. A named owner may
   // then have held the lock, and got no new lease.
   const { code, fencingToken, grantedMs = isNamed ? -Infinity : expiresMs, isClaimed } = answer;

@@ -39,9 +39,9 @@ export interface LockOptions extends CallOptions {
 export interface AcquireOptions extends LockOptions {
   /** The lease, in milliseconds: 1 … 100 years. */
   readonly expiresMs: number;
-  /** How long to wait for a lock that somebody else holds. Default 0: one attempt. */
+  /** How long to wait for a lock that somebody else holds. Waiters get it in the order of their arrival. Default 0: one attempt. */
   readonly waitMs?: number;
-  /** Milliseconds between two attempts, with a jitter of 50, and at least 100. Default 250. */
+  /** Milliseconds between two attempts while the cluster has no room for a waiter, with a jitter of 50, and at least 100. Default 250. */
   readonly retryMs?: number;
   /**
    * The owner's name. Default: 32 random hex characters. If this owner already holds the lock, `acquire` succeeds too, with the

@@ -1,11 +1,10 @@
-/** Locks with leases and fencing tokens. The client waits by polling: the nodes keep no queue and give no fairness. */
+/** Locks with leases and fencing tokens. A call that waits for a lock does so at the leader (`lock-waiter.ts`). */
 
 import { randomBytes } from 'node:crypto';
 
 import type { HandledFields } from '../../../core/operations/handled-fields.js';
 import { LockCode, type LockOperation } from '../../../core/operations/lock-command.js';
 import { afterPossibleEffect, isWavetankError, WavetankError } from '../../service/client/error.js';
-import { sleepUnlessAborted } from '../../service/client/sleep.js';
 import { spaceOf } from './key-options.js';
 import { leaseClock } from './lease.js';
 import {
@@ -18,15 +17,18 @@ import {
   type Grants,
 } from './lock-grant.js';
 import { acquiredLock, lockPolicy, PART_OF_LEASE, refusedLock } from './lock-handle.js';
-import { createLockOrder, keyOf, type LockTarget, type Send } from './lock-order.js';
+import { createLockOrder, keyOf, randomNumber, type LockTarget, type Send } from './lock-order.js';
+import { waitsOf } from './lock-waiter.js';
 import type { AcquireOptions, Lock, LockInfo, LockOptions, Locks, Owner } from './lock.js';
 import type { ClientPort } from './port.js';
 import { unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
 
 const DEFAULT_RETRY_MS = 250;
-const MIN_RETRY_MS = 100;
-const JITTER_MS = 50;
+/** For this long after a lock was busy, a client expects to wait for it. It remembers at most this many locks. */
+const CONTENDED_MS = 2_000;
+const MAX_CONTENDED = 1_000;
+const NO_OWNER = new Uint8Array(0);
 /** The timeout for releasing a lock after an acquisition with an unknown outcome. */
 const GIVE_BACK_MS = 2_000;
 /** An acquisition fails if so many of its leases have ended before their answers came. */
@@ -43,6 +45,7 @@ export interface LocksContext {
 export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext): Locks {
   const order = createLockOrder(port);
   const grants: Grants = new Map();
+  const contendedUntil = new Map<string, number>();
   const context = { order, grants, info, onBackgroundError };
 
   async function acquire(resource: string, options: AcquireOptions): Promise<Lock> {
@@ -59,26 +62,35 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
       // The lease counts from the first attempt, so a long wait for one node would use up most of it.
       attemptMs: expiresMs * PART_OF_LEASE,
     };
-    const waitUntil = performance.now() + waitMs;
-    // A flag marks the last attempt. The clock cannot decide that, because a timer may fire a fraction of a millisecond before
-    // `waitUntil`.
-    let isLast = waitMs <= 0;
-    for (;;) {
-      const lock = await order
-        .inTurn({ type: 'AcquireLock', ...target, expiresMs }, policy, (send) =>
-          obtain(send, target, owner, options),
-        )
-        .catch((error: unknown) => {
-          if (options.owner === undefined) giveBack(error, resource, owner, options);
-          throw error;
-        });
-      if (lock.isAcquired) return lock;
-      const leftMs = waitUntil - performance.now();
-      if (isLast || leftMs <= 0) return lock;
-      const pauseMs = retryPause(retryMs);
-      isLast = pauseMs >= leftMs;
-      await sleepUnlessAborted(Math.min(leftMs, pauseMs), signal);
+    const name = keyOf({ ...target, owner: NO_OWNER });
+    const isContended = (contendedUntil.get(name) ?? 0) > performance.now();
+    const waiter = { claim: randomNumber() };
+    const ask = { type: 'AcquireLock', ...target, expiresMs } as const;
+    let lock: Lock | undefined;
+    try {
+      for await (const askedMs of waitsOf({
+        waitMs,
+        retryMs,
+        timeoutMs: policy.timeoutMs,
+        signal,
+        isContended,
+      })) {
+        lock = await order.inTurn(ask, policy, (send) =>
+          obtain(send, target, owner, options, waiter, askedMs),
+        );
+        if (lock.isAcquired) break;
+        if (askedMs !== undefined) noteContention(name);
+      }
+    } catch (error) {
+      giveBack(error, target, options, waiter.claim);
+      throw error;
     }
+    return lock as Lock;
+  }
+
+  function noteContention(name: string): void {
+    if (contendedUntil.size >= MAX_CONTENDED) contendedUntil.clear();
+    contendedUntil.set(name, performance.now() + CONTENDED_MS);
   }
 
   /** Gets a handle whose lease still runs, from this client's grant or a new one. If the lock is busy, the handle is not acquired. */
@@ -87,6 +99,8 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
     target: LockTarget,
     owner: Owner,
     options: AcquireOptions,
+    waiter: { claim: number },
+    waitMs: number | undefined,
   ): Promise<Lock> {
     const { expiresMs } = options;
     let grant = grants.get(keyOf(target));
@@ -98,7 +112,9 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
       let endsAt: number;
       try {
         if (grant === undefined) {
-          const given = await askForGrant(send, target, askedMs, options.owner !== undefined);
+          if (tries > 0) waiter.claim = randomNumber();
+          const wish = { expiresMs: askedMs, claim: waiter.claim, ...(waitMs !== undefined && { waitMs }) };
+          const given = await askForGrant(send, target, wish, options.owner !== undefined);
           if ('isBusy' in given) return refusedLock(target.resource, given.reason);
           grant = given;
           ({ endsAt } = grant);
@@ -122,12 +138,20 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
   }
 
   /**
-   * Releases a lock after an acquisition with an unknown outcome. The caller does not know a generated owner, so the lock would
-   * otherwise stay held until its lease ends.
+   * Ends what a failed acquisition may have left: its place in the line, and the lock itself if its outcome is unknown. The caller
+   * does not know a generated owner. The lock of a named owner is released only with the claim of this call.
    */
-  function giveBack(error: unknown, resource: string, owner: Owner, options: AcquireOptions): void {
-    if (!isWavetankError(error) || !error.isOutcomeUnknown || port.isClosed()) return;
-    release(resource, owner, { ...spaceOf(options), timeoutMs: GIVE_BACK_MS }).catch(onBackgroundError);
+  function giveBack(error: unknown, target: LockTarget, options: AcquireOptions, claim: number): void {
+    if (!isWavetankError(error) || port.isClosed()) return;
+    const mayHavePlace = (options.waitMs ?? 0) > 0 && (error.isOutcomeUnknown || error.code === 'cancelled');
+    const mayHaveLock = error.isOutcomeUnknown && options.owner === undefined;
+    const releases = [...(mayHavePlace ? [{ claim }] : []), ...(mayHaveLock ? [{}] : [])];
+    for (const claimed of releases) {
+      const ask = { type: 'ReleaseLock', ...target, ...claimed } as const;
+      const released = order.inTurn(ask, lockPolicy({ timeoutMs: GIVE_BACK_MS }), (send) => send(ask));
+      // A place ends by itself.
+      released.catch('claim' in claimed ? () => undefined : onBackgroundError);
+    }
   }
 
   async function acquireOrThrow(resource: string, options: AcquireOptions): Promise<Lock> {
@@ -194,15 +218,12 @@ function newOwner(): string {
   return randomBytes(16).toString('hex');
 }
 
-function retryPause(retryMs: number): number {
-  return Math.max(MIN_RETRY_MS, retryMs - JITTER_MS + 2 * JITTER_MS * Math.random());
-}
-
 /** A new field needs an option, unless only nodes set it. */
 export type Handled = HandledFields<
   LockOperation,
   {
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    AcquireLock:
+      'resource' | 'owner' | 'expiresMs' | 'claim' | 'waitMs' | 'waitedMs' | 'givesUp' | 'ephemeral';
     ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
     ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';

@@ -161,6 +161,12 @@ export function hasRows(ask: ClientRequest): boolean {
   return ask.type === 'InSession' ? hasRows(ask.ask) : 'items' in ask || 'prefix' in ask;
 }
 
+/** How long the leader may keep the request while its lock is taken. */
+export function lockWaitOf(ask: ClientRequest): number {
+  if (ask.type === 'InSession') return lockWaitOf(ask.ask);
+  return 'waitMs' in ask ? (ask.waitMs ?? 0) : 0;
+}
+
 /** Whether the request keeps or ends earlier work, so that it passes new work under overload. */
 export function goesFirst({ type }: ClientRequest): boolean {
   return keepsOrEndsWork(type) || IN_SESSIONS.has(type);

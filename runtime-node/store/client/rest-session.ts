@@ -114,6 +114,7 @@ function lockRoute(ask: SessionLockRequest): AnyRoute {
     path: `/v1/kv/try-${verb}-${LOCK_NAMES[need.type]}-lock`,
     body: {
       expiresMs,
+      waitMs: 'waitMs' in ask ? ask.waitMs : undefined,
       ...needBody(need),
       ...spaceBody(ask),
       ...('readsValue' in ask && { readsValue: true }),

@@ -68,9 +68,10 @@ export function operationRoute(ask: Exclude<ClientRequest, SessionRequest>): Any
       const lease = 'expiresMs' in ask ? { expiresMs: ask.expiresMs } : {};
       const claim = 'claim' in ask ? { claim: ask.claim } : {};
       const serial = 'serial' in ask ? { serial: ask.serial } : {};
+      const wait = 'waitMs' in ask ? { waitMs: ask.waitMs } : {};
       return {
         path: LOCK_PATHS[ask.type],
-        body: { resource, ...owner, ...lease, ...claim, ...serial, ...spaceBody(ask) },
+        body: { resource, ...owner, ...lease, ...claim, ...serial, ...wait, ...spaceBody(ask) },
         read: readLock,
       };
     }
@@ -229,7 +230,8 @@ export type Handled = HandledFields<
     Bucket: 'prefix' | 'at' | 'ephemeral' | 'mode' | 'statement';
     ScanAll: 'prefix' | 'at' | 'ephemeral' | 'mode' | 'statement';
     Range: 'prefix' | 'from' | 'to' | 'limit' | 'at' | 'ephemeral' | 'mode' | 'statement' | 'cursor';
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    AcquireLock:
+      'resource' | 'owner' | 'expiresMs' | 'claim' | 'waitMs' | 'waitedMs' | 'givesUp' | 'ephemeral';
     ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
     ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';

@@ -2,11 +2,15 @@
  * The transport of a session. It sends each request through the client's transport as part of the transaction, first to the node
  * that began the session.
  *
- * A request that meets another transaction's lock is retried for a while, under the same operation id, so that it keeps its place
- * in the lock's queue. An answer that ends the transaction is thrown as an error.
+ * If a request meets another transaction's lock, a request for that lock waits at the leader until the session's turn has come. The
+ * first request is then sent again, under the same operation id. So a write is never under way while it waits. An answer that ends the transaction is thrown as an error.
  */
 
-import { SessionCode, type TransactionHandle } from '../../../core/transactions/calls.js';
+import {
+  SessionCode,
+  type LockInTransaction,
+  type TransactionHandle,
+} from '../../../core/transactions/calls.js';
 import { changesSomething, describeAsk } from './request.js';
 import { WavetankError, type WavetankErrorCode } from '../../service/client/error.js';
 import { sleepUnlessAborted } from '../../service/client/sleep.js';
@@ -21,7 +25,9 @@ import type {
   InSessionRequest,
   Prepared,
 } from './port.js';
-import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import { KeyValueCode, type KeyValueWrite } from '../../../core/operations/key-value-command.js';
+import { MAX_WAIT_MS } from '../../../core/operations/transaction-command.js';
+import { spaceOf } from './key-options.js';
 
 export type CarriedRead = Extract<Attempt<InSessionRequest>, { readonly type: 'Answered' }>;
 
@@ -42,6 +48,7 @@ export interface SessionPortOptions {
   readonly onAborted: () => void;
 }
 
+/** The least time of a wait. It grows while nodes answer at once: they have no room for a waiter, or their upgrade is pending. */
 const FIRST_PAUSE_MS = 1;
 const LONGEST_PAUSE_MS = 50;
 
@@ -69,6 +76,19 @@ const INFORMATIVE_CODES = [
   SessionCode.mustRetry,
 ];
 
+/** The lock for which a request was refused. */
+function refusedLock(ask: AskInSession, { answer }: InSessionOutcome): LockInTransaction {
+  if (ask.type === 'LockInTransaction')
+    return { type: ask.type, need: ask.need, leaseMs: ask.leaseMs, ...spaceOf(ask) };
+  const rows: readonly { readonly code: number }[] = 'rows' in answer ? answer.rows : [];
+  const write =
+    ask.type === 'DeleteMany'
+      ? ask.items[rows.findIndex(({ code }) => code === SessionCode.alreadyLocked)]
+      : ask;
+  const { key, ...options } = write as KeyValueWrite;
+  return { type: 'LockInTransaction', need: { type: 'KeyLock', key }, leaseMs: 0, ...spaceOf(options) };
+}
+
 export interface SessionPort extends ClientPort {
   /**
    * Describes a write that has failed, but that the node may have added to the transaction, wholly or in part. Undefined if there
@@ -95,6 +115,21 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
     /** A get that its lock has carried is never sent. */
     let prepared: Prepared<InSessionRequest> | undefined;
     let waitUntil: number | undefined;
+    let pauseMs = FIRST_PAUSE_MS;
+
+    /** The answer does not matter: the request that follows learns what has happened. */
+    async function awaitTurn(lock: LockInTransaction, until: number, limits: AttemptLimits): Promise<void> {
+      const since = performance.now();
+      // The request that follows needs some of the call's time.
+      const waitMs = Math.floor(Math.min(MAX_WAIT_MS, until - since + 1, limits.timeoutMs / 2));
+      const waiting = port.prepare({ type: 'InSession', handle, ask: { ...lock, waitMs } }, near);
+      await waiting.attempt(limits);
+      waiting.giveUp?.();
+      const leftMs = Math.min(since + pauseMs, until) - performance.now();
+      if (leftMs <= 0) return;
+      pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+      if (leftMs >= FIRST_PAUSE_MS) await sleepUnlessAborted(leftMs, limits.signal);
+    }
 
     function send(limits: AttemptLimits): Promise<Attempt<InSessionRequest>> {
       prepared ??= port.prepare({ type: 'InSession', handle, ask: inner }, near);
@@ -112,7 +147,7 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
       const deadline = performance.now() + limits.timeoutMs;
       let carried = await lockFor(inner, limits);
       waitUntil ??= performance.now() + lockWaitMs;
-      for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+      for (;;) {
         if (limits.signal?.aborted === true)
           return { type: 'Failed', reason: 'cancelled by the caller', endpoint: near, sent: false };
         const timeoutMs = Math.max(0, deadline - performance.now());
@@ -123,7 +158,8 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
         const { answer, reason: why } = got.answer;
         const code = codeIn(got.answer);
         if (code === SessionCode.alreadyLocked && performance.now() < Math.min(waitUntil, deadline)) {
-          await sleepUnlessAborted(pauseMs * (0.5 + Math.random()), limits.signal);
+          const left = { ...limits, timeoutMs: deadline - performance.now() };
+          await awaitTurn(refusedLock(inner, got.answer), Math.min(waitUntil, deadline), left);
           continue;
         }
         if (code === SessionCode.aborted) onAborted();

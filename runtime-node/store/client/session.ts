@@ -104,7 +104,7 @@ interface Outcome {
   commitTimestamp: Timestamp | undefined;
 }
 
-/** The bounds of the pause between attempts to commit. Nodes do not wait for locks, so the client retries. */
+/** The bounds of the pause between attempts to commit. */
 const FIRST_PAUSE_MS = 1;
 const LONGEST_PAUSE_MS = 250;
 

@@ -14,7 +14,7 @@ import type { JsonCall, RestContext } from '../rest/context.js';
 import { readBody } from '../rest/fields.js';
 import { fieldCheckOf } from '../rest/unknown-fields.js';
 import { gateOf, type ApiBackend, type MaybeRefused } from '../service/backend.js';
-import type { IsWanted } from '../service/calls/batch.js';
+import { wantedBy, type IsWanted } from '../../service/http/is-wanted.js';
 import { ask, askThen, type Answered } from '../service/calls/operation.js';
 import type { RequestReader } from '../service/request-reader.js';
 import { jsonOf } from '../../service/http/admin-body.js';
@@ -173,7 +173,7 @@ function dataRoute(run: JsonCall): Pick<Endpoint, 'rest' | 'json'> {
       for (const one of large.values()) bytes += one.bytes.length;
       // Fastify keeps the request until the answer.
       request.body = undefined;
-      const isWanted = (): boolean => !reply.raw.destroyed;
+      const isWanted = wantedBy(reply.raw);
       const isPrompt = request.headers.prefer?.includes(PROMPT_REFUSAL) === true;
       (isPrompt ? run(backend, fields, isWanted) : patiently(run, backend, fields, isWanted, bytes)).then(
         (json) => send(reply, json),

@@ -10,7 +10,7 @@ import type { Transfers } from '../../service/http/transfers.js';
 import type { AccessContext } from '../../service/security/access-routes.js';
 import type { Log } from '../../adapter/support/log.js';
 import type { ApiBackend } from '../service/backend.js';
-import type { IsWanted } from '../service/calls/batch.js';
+import type { IsWanted } from '../../service/http/is-wanted.js';
 import type { RequestReader } from '../service/request-reader.js';
 
 export interface RestContext extends AccessContext {

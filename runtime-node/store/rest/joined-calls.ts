@@ -9,6 +9,7 @@ import type { FastifyRequest } from 'fastify';
 import { AVOID_HEADER } from '../../adapter/support/avoid-header.js';
 import { sendLines } from '../../service/http/answer-lines.js';
 import { problemOf, WANTS_JSON } from '../../service/http/errors.js';
+import { wantedBy } from '../../service/http/is-wanted.js';
 import type { Json } from '../../service/http/json-pieces.js';
 import { NO_LARGE_STRINGS } from '../../service/http/large-strings.js';
 import { noCapacityJson } from '../../service/http/send.js';
@@ -40,7 +41,7 @@ export function joinedCallsRoute(rows: RouteTable<{ readonly json?: JsonCall }>)
     const response = reply.hijack().raw;
     if (backend.isAvoided?.() === true) response.setHeader(AVOID_HEADER, '1');
     const lines = sendLines(response, calls.length, sending, isClosing);
-    const isWanted = (): boolean => !response.destroyed;
+    const isWanted = wantedBy(response);
     const backends = new Map<string, ApiBackend>();
     let running = calls.length;
 

@@ -19,12 +19,11 @@ const OF_CLIENT: ReadonlyMap<string, string> = new Map([
   ['norevision', 'add 2 to flags'],
   ['ephemeral', 'send durability 0'],
   ['at', 'send readTimestamp'],
-  ['waitms', 'ask again while the lock is busy'],
 ]);
 
 /** The conditions and options of routes. A client may send one to any route with a value that asks for nothing. */
 const OPTIONS: ReadonlySet<string> = new Set(
-  `flags compareValue compareRevision expiresMs leaseMs durability transactionId revision readTimestamp readMode startKey endKey
+  `flags compareValue compareRevision expiresMs leaseMs waitMs durability transactionId revision readTimestamp readMode startKey endKey
    limit cursor idempotencyKey count initialValue currentValue increment maxValue blockSize dryRun`
     .toLowerCase()
     .split(/\s+/),

@@ -117,7 +117,7 @@ export function gateOf({ admission }: ApiBackend): DelayGate {
 
 /** The requests that count for `maxRequestsUnderWay`. */
 export function requestsUnderWay(backend: ApiBackend): number {
-  return backend.underWay() - (backend.admission?.turns.underWay() ?? 0);
+  return backend.underWay() - (backend.admission?.turns.underWay() ?? 0) - gateOf(backend).lockWaiters;
 }
 
 /** Undefined if the node takes the request. @param goesFirst whether it keeps or ends earlier work. @internal */

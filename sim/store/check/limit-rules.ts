@@ -144,6 +144,10 @@ export function checkGroupBounds(before: GroupState | undefined, after: GroupSta
     const waiting = keyValues.waiting?.placeOf.size ?? 0;
     atMost(bounds, 'maxBlockedOperations', waiting, where('operations that wait for transactions'));
   }
+  for (const tables of [keyValues?.locks, after.locks?.locks])
+    for (const table of [tables?.persistent, tables?.ephemeral])
+      if (table?.kept !== undefined)
+        atMost(bounds, 'maxBlockedOperations', table.kept.count, where('requests that wait for locks'));
   if (sequences === undefined || sequences === before?.sequences) return;
   mapForEach(sequences, (name, { queued }) => {
     atMost(bounds, 'maxWaitingReservations', queued, where(`waiting reservations of sequence ${name}`));

@@ -4,15 +4,11 @@
  */
 
 import { LITTLE_PART, type Holdings } from '../../../core/actors/holdings.js';
-import {
-  bytesOfLocks,
-  bytesOfName,
-  LOCK_BYTES,
-  type LockTable,
-} from '../../../core/actors/key-values/lock-table.js';
+import { bytesOfLocks, bytesOfName, LOCK_BYTES, type LockTable } from '../../../core/actors/lock-table.js';
 import { PLAN_BYTES_PER_CHARACTER } from '../../../core/actors/scripts/running-plans.js';
 import type { ScriptsState } from '../../../core/actors/scripts/state.js';
 import { ephemeralBytes } from '../../../core/actors/table-bytes.js';
+import { LOCK_SPACES } from '../../../core/actors/waiters.js';
 import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { radixForEach, radixGet, type RadixArray } from '../../../core/collections/radix-array.js';
 import { bytesOfLease, bytesOfLeases, type Leases } from '../../../core/leases/leases.js';
@@ -37,17 +33,18 @@ export function checkGroupMemory(before: GroupState | undefined, after: GroupSta
     if (leases !== undefined && leases !== before?.[owner]?.leases)
       checkLeases(leases, shares, `the leases of group ${after.raft.group} on node ${after.raft.self}`);
   }
-  for (const space of ['persistent', 'ephemeral'] as const) {
-    const table = after.keyValues?.locks?.[space];
-    const earlier = before?.keyValues?.locks?.[space];
-    if (table !== undefined && table !== earlier)
-      checkLocks(
-        earlier,
-        table,
-        shares,
-        `the locks of transactions in group ${after.raft.group} on node ${after.raft.self}`,
-      );
-  }
+  for (const owner of ['keyValues', 'locks'] as const)
+    for (const space of LOCK_SPACES) {
+      const table = after[owner]?.locks?.[space];
+      const earlier = before?.[owner]?.locks?.[space];
+      if (table !== undefined && table !== earlier)
+        checkLocks(
+          earlier,
+          table,
+          shares,
+          `the locks and waiters in group ${after.raft.group} on node ${after.raft.self}`,
+        );
+    }
 }
 
 /** If the locks that stay fill the common half of the share, only a transaction that has them all gets further ones. */
@@ -56,8 +53,9 @@ function checkLocks(before: LockTable | undefined, table: LockTable, shares: Sha
   let kept = 0;
   let hasGrown = false as boolean;
   const holders = new Set<string>();
-  mapForEach(table.places, (name, { claims }) => {
+  mapForEach(table.places, (name, { claims, requests = [] }) => {
     all += claims.length * LOCK_BYTES + bytesOfName(name);
+    for (const { bytes } of requests) all += Math.max(bytes, LOCK_BYTES);
   });
   mapForEach(table.locks, (name, { number, transaction }) => {
     const bytes = LOCK_BYTES + bytesOfName(name);

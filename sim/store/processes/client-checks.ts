@@ -33,6 +33,8 @@ export type ClientFact =
       readonly leftMs: number;
       readonly sinceSentMs: number;
       readonly askedMs: number;
+      /** How long the request may have waited at the leader. */
+      readonly waitMs?: number;
     }
   /** A call or a read has shown this of a subject that only the client uses. */
   | {
@@ -85,9 +87,9 @@ export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
         case 'counts': {
           if (fact.leftMs === 0)
             return `an acquired lock is live: ${process} has got a handle whose lease is over`;
-          // A node may start the lease as soon as the request is sent. Check that directly, because a client that counts too
+          // A node may start the lease as soon as the request is sent, or when its wait ends. Check that directly, because a client that counts too
           // long would only rarely overlap with the next holder.
-          const countedMs = Math.round(fact.sinceSentMs + fact.leftMs);
+          const countedMs = Math.round(Math.max(0, fact.sinceSentMs - (fact.waitMs ?? 0)) + fact.leftMs);
           return countedMs > fact.askedMs
             ? `a lease counts from its request: ${process} counts on ${countedMs} ms of a lease of ${fact.askedMs} ms`
             : undefined;

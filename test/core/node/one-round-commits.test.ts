@@ -189,8 +189,8 @@ describe('a session', () => {
 
 describe('a script that meets a lock', () => {
   it.each([
-    ['commits when it is released', BOTH, 900, ScriptCode.set],
-    ['is aborted after scriptLockWaitMs', BOTH, 1_100, ScriptCode.aborted],
+    ['commits when it is released', BOTH, 4_900, ScriptCode.set],
+    ['is aborted after scriptLockWaitMs', BOTH, 5_100, ScriptCode.aborted],
     ['is aborted after its own timeout', `begin (timeout=100) ${BOTH} commit end`, 200, ScriptCode.aborted],
   ])('%s', (_, source, heldMs, code) => {
     const driver = new Driver(1);

@@ -176,7 +176,7 @@ describe('a script', () => {
   });
 
   it('frees what it has locked when another of its locks is refused', () => {
-    const driver = new Driver(1);
+    const driver = new Driver(1, { scriptLockWaitMs: 1_000 });
     const [free, taken] = [keyIn(1), keyIn(2)];
     const other = driver.start(1, { locking: 'pessimistic' });
     driver.do(1, other, put(taken, 'other'));
@@ -281,7 +281,7 @@ it('two scripts of one millisecond see different counters of the hybrid clock', 
 });
 
 it('a script that must not wait for admission is not refused because of its own first attempt', () => {
-  const driver = new Driver(1, { maxConcurrentScripts: 1 });
+  const driver = new Driver(1, { maxConcurrentScripts: 1, scriptLockWaitMs: 1_000 });
   driver.do(1, driver.start(1, { locking: 'pessimistic' }), put(keyIn(2), 'locked'));
 
   const answer = driver.run(1, `begin (admissionWait=0) set ${keyIn(1)} 1 set ${keyIn(2)} 1 commit end`);

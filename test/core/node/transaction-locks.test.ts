@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { intervalWithin, NO_LOCKS, type LockTable } from '../../../core/actors/key-values/lock-table.js';
+import { intervalWithin, NO_LOCKS, type LockTable } from '../../../core/actors/lock-table.js';
 import {
   acquireLocks,
   lockAgainstRead,

@@ -193,6 +193,10 @@ const lockOperation: fc.Arbitrary<LockOperation> = fc.oneof(
     { type: fc.constantFrom('AcquireLock' as const, 'ExtendLock' as const), resource: key, owner, expiresMs },
     { ephemeral },
   ),
+  withOptional(
+    { type: fc.constant('AcquireLock' as const), resource: key, owner, expiresMs },
+    { claim: numbers(1), waitMs: numbers(0), waitedMs: numbers(1), givesUp: fc.constant(true as const) },
+  ),
   withOptional({ type: fc.constant('ReleaseLock' as const), resource: key, owner }, { ephemeral }),
   withOptional({ type: fc.constant('GetLock' as const), resource: key }, { ephemeral }),
 );
@@ -312,6 +316,7 @@ const transactionOperation: fc.Arbitrary<TransactionOperation> = fc.oneof(
       yields: fc.constant(true as const),
       grants: fc.array(numbers(1), { minLength: 1, maxLength: 4 }),
       show: fc.constant(true as const),
+      waitMs: numbers(1),
     },
   ),
   withOptional(
@@ -960,7 +965,10 @@ const sessionCall: fc.Arbitrary<SessionCall> = fc.oneof(
     operationId: text,
     operation: fc.oneof(
       keyOperation,
-      withOptional({ type: fc.constant('LockInTransaction' as const), need, leaseMs: lease }, { ephemeral }),
+      withOptional(
+        { type: fc.constant('LockInTransaction' as const), need, leaseMs: lease },
+        { ephemeral, waitMs: numbers(1) },
+      ),
       withOptional({ type: fc.constant('UnlockInTransaction' as const), need }, { ephemeral }),
     ),
   }),

@@ -3,6 +3,7 @@
 import { comparedBytes, KeyValueCode } from '../../../../core/operations/key-value-command.js';
 import { refusal } from '../../../../core/operations/operation.js';
 import type { Overload } from '../../../service/http/delay-gate.js';
+import type { IsWanted } from '../../../service/http/is-wanted.js';
 import { CLIENT_LIMITS } from '../../../service/http/limits.js';
 import { noRoom, type Read } from '../../../service/http/reading.js';
 import { createTurns, type Turns } from '../../../service/http/turns.js';
@@ -29,9 +30,6 @@ export interface RowDone {
   /** The position of this row's route hint in `routes`, counted from 1; 0 if it has none. */
   readonly routeIndex: number;
 }
-
-/** Whether the caller still waits for the answer. */
-export type IsWanted = () => boolean;
 
 /** The assumed size of a row that reads a value, until the first values have arrived. */
 const ASSUMED_VALUE_BYTES = 1 << 20;

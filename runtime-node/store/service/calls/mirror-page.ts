@@ -11,7 +11,7 @@ import type { MirrorPageRequest } from '../../client/port.js';
 import { mapOf } from '../../ranges/service.js';
 import { gateOf, limitsOf, requestOf, type ApiBackend } from '../backend.js';
 import { INT32, type RequestReader } from '../request-reader.js';
-import type { IsWanted } from './batch.js';
+import type { IsWanted } from '../../../service/http/is-wanted.js';
 import {
   answerSpace,
   loadPage,

@@ -2,6 +2,7 @@
 
 import type { ClientAnswer, ClientCall } from '../../../../core/operations/command.js';
 import { refusalOf } from '../../../../core/operations/operation.js';
+import type { IsWanted } from '../../../service/http/is-wanted.js';
 import { markFieldsOf, type MarkFields } from '../../protocol/mark-fields.js';
 import { keepsOrEndsWork } from '../../protocol/priority.js';
 import {
@@ -16,6 +17,7 @@ import {
 } from '../backend.js';
 import { excessOfOperation } from '../request-limits.js';
 import { operationIn, refused, type ParsedRequest } from '../requests/request.js';
+import { enterWaiter, leaveWithCaller, waitsForLock, withoutWait } from './lock-waits.js';
 import { operate, type SessionedAnswer } from './session.js';
 
 /** Callbacks for an answer, which replace a promise on the hot path. `failed` is also called if `answered` throws. */
@@ -23,11 +25,11 @@ export interface AnswerReceiver {
   answered(answered: Answered): void;
   failed(error: unknown): void;
   /** Whether the caller still waits. */
-  readonly isWanted?: (() => boolean) | undefined;
+  readonly isWanted?: IsWanted | undefined;
 }
 
 /** Executes the request, unless the node is overloaded. */
-export function ask(backend: ApiBackend, asked: ParsedRequest, isWanted?: () => boolean): Promise<Answered> {
+export function ask(backend: ApiBackend, asked: ParsedRequest, isWanted?: IsWanted): Promise<Answered> {
   return new Promise((answered, failed) => askThen(backend, asked, { answered, failed, isWanted }));
 }
 
@@ -41,6 +43,19 @@ export function askThen(backend: ApiBackend, asked: ParsedRequest, receiver: Ans
     const { reason, retryAfterMs } = refusal;
     return tell(receiver, { ...refusalOf(operationIn(asked), 'mustRetry'), reason }, retryAfterMs);
   }
+  if (asked.type === 'InSession' || !waitsForLock(asked.request))
+    return executeCounted(backend, asked, receiver);
+  const left = enterWaiter(backend);
+  if (left === undefined)
+    return executeCounted(backend, { ...asked, request: withoutWait(asked.request) }, receiver);
+  const answered = leaveWithCaller(backend, asked.request, receiver.isWanted);
+  execute(backend, asked, receiver, () => {
+    answered();
+    left();
+  });
+}
+
+function executeCounted(backend: ApiBackend, asked: ParsedRequest, receiver: AnswerReceiver): void {
   const gate = gateOf(backend);
   const begunAt = gate.begin();
   execute(backend, asked, receiver, () => gate.end(begunAt));

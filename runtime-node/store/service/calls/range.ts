@@ -23,7 +23,7 @@ import { gateOf, limitsOf, requestOf, type ApiBackend, type MaybeRefused } from 
 import { EPHEMERAL, PERSISTENT } from '../requests/request.js';
 import { encodeCursor } from '../requests/cursor.js';
 import type { Range, ParsedRange } from '../requests/range.js';
-import type { IsWanted } from './batch.js';
+import type { IsWanted } from '../../../service/http/is-wanted.js';
 import { pagesOf, type KeyCode, type SessionedPage } from './session.js';
 
 export interface RowsDone extends MaybeRefused {

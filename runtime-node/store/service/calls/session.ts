@@ -20,6 +20,7 @@ import {
 } from '../../../../core/transactions/calls.js';
 import { HostStopped } from '../../../adapter/host/host.js';
 import { gateOf, limitsOf, overload, type ApiBackend, type MaybeRefused } from '../backend.js';
+import { enterWaiter, waitsForLock, withoutWait } from './lock-waits.js';
 import { excessOfCall } from '../request-limits.js';
 import type { InSession } from '../requests/request.js';
 import { stepOf, type ParsedCall } from '../requests/session.js';
@@ -103,12 +104,21 @@ function transactWithinLimits(
     );
   }
   const refused = overload(backend, call.type !== 'RunScript' && call.type !== 'StartTransaction');
-  if (refused === undefined) return gateOf(backend).during(transactWith(backend, call));
+  if (refused === undefined) return transactCounted(backend, call);
   return Promise.resolve(
     call.type === 'RunScript'
       ? { ...scriptRefusal(ScriptCode.mustRetry, refused.reason), ...refused }
       : { family: 'session', code: SessionCode.mustRetry, ...refused },
   );
+}
+
+function transactCounted(backend: ApiBackend, call: TransactionCall): Promise<TransactionAnswer> {
+  if (call.type !== 'OperateInTransaction' || !waitsForLock(call))
+    return gateOf(backend).during(transactWith(backend, call));
+  const left = enterWaiter(backend);
+  return left === undefined
+    ? transactCounted(backend, withoutWait(call))
+    : transactWith(backend, call).finally(left);
 }
 
 /** Sends the call to the node. If the node stops, this resolves with a refusal and does not reject. */

@@ -2,7 +2,7 @@
 
 import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import type { LockOperation } from '../../../../core/operations/lock-command.js';
-import { INT64, LIFETIME, type RequestReader } from '../request-reader.js';
+import { INT32, INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 import {
   problemWithDurability,
   readDurability,
@@ -13,12 +13,14 @@ import {
 
 /** @throws BadRequest, like all readers in this file. */
 export function readAcquire(reader: RequestReader): ParsedRequest {
+  const waitMs = reader.optionalInteger('waitMs', INT32);
   return finish(reader, {
     type: 'AcquireLock',
     resource: reader.text('resource'),
     owner: readOwner(reader),
     expiresMs: reader.integer('expiresMs', LIFETIME, 0),
     ...readClaim(reader),
+    ...(waitMs !== null && { waitMs }),
   });
 }
 
@@ -77,7 +79,8 @@ function problemWithLock(operation: LockOperation): string | undefined {
 export type Handled = HandledFields<
   LockOperation,
   {
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    AcquireLock:
+      'resource' | 'owner' | 'expiresMs' | 'claim' | 'waitMs' | 'waitedMs' | 'givesUp' | 'ephemeral';
     ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
     ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';

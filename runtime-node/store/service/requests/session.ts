@@ -221,6 +221,7 @@ function boundOf(reader: RequestReader, which: 'start' | 'end'): KeyBound | unde
 function readLock(reader: RequestReader, need: LockNeed, problem: string | undefined): ParsedCall {
   const durability = readDurability(reader);
   const leaseMs = reader.integer('expiresMs', DURATION, 0);
+  const waitMs = reader.optionalInteger('waitMs', INT32);
   const session = readSession(reader);
   if (typeof session === 'string') return refusedCall(session);
   if (session === undefined) return refusedCall(NO_ID);
@@ -230,7 +231,13 @@ function readLock(reader: RequestReader, need: LockNeed, problem: string | undef
     const reason = `expiresMs must be 0 (as long as the session) or more, but is ${leaseMs}`;
     return { type: 'CallRefused', code: SessionCode.errored, reason };
   }
-  const operation = { type: 'LockInTransaction', need, leaseMs, ...storageOf(durability) } as const;
+  const operation = {
+    type: 'LockInTransaction',
+    need,
+    leaseMs,
+    ...storageOf(durability),
+    ...(waitMs !== null && { waitMs }),
+  } as const;
   return called({ type: 'OperateInTransaction', ...session, operation });
 }
 

@@ -45,6 +45,7 @@ function reportLease(handle: Lock, owner: string): void {
     leftMs: handle.leftMs(),
     sinceSentMs: sent === undefined ? 0 : performance.now() - sent.at,
     askedMs: sent === undefined ? LEASE_MS : Number.parseInt(sent.request.split(before)[1] ?? '', 10),
+    waitMs: Number(/"waitMs":(\d+)/.exec(sent?.request.split(before)[1]?.split('}')[0] ?? '')?.[1] ?? 0),
   });
 }
 

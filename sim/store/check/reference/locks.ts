@@ -51,21 +51,22 @@ export function writeLock(locks: Locks, moment: Moment, operation: LockWrite): L
   };
   switch (operation.type) {
     case 'AcquireLock': {
-      const { owner, expiresMs } = operation;
+      const { owner, expiresMs, waitedMs = 0 } = operation;
+      if (operation.givesUp === true) return told(LockCode.busy);
       if (!isHeld) {
         const token = now === undefined || now.isRemoved ? moment.floors.firstToken : now.token + 1;
         const fact = { owner, token, ...leaseFrom(moment, expiresMs), lapsed: false, claim };
-        return keep(fact, LockCode.locked, expiresMs);
+        return keep(fact, LockCode.locked, waitedMs + expiresMs);
       }
       if (!isOwn) return told(LockCode.busy);
       if (claim === undefined || !hasClaims)
         return { ...told(LockCode.locked, now.token, shownEnd(now)), grantedMs: 0 };
       if (claim === now.claim)
-        return keep(renewed(now, moment, expiresMs, false), LockCode.locked, expiresMs);
+        return keep(renewed(now, moment, expiresMs, false), LockCode.locked, waitedMs + expiresMs);
       const earlier = now.next && leaseFrom(moment, Math.max(now.expiresMs, now.next.expiresMs));
       const next = { expiresMs, expires: later(stampedAt, expiresMs) };
       const fact = { ...now, ...earlier, ...NO_CLAIMS, claim, isInherited: true, next } as const;
-      return keep(fact, LockCode.locked, expiresMs);
+      return keep(fact, LockCode.locked, waitedMs + expiresMs);
     }
     case 'ExtendLock': {
       if (!isHeld) return told(LockCode.lockDoesNotExist);
@@ -195,7 +196,8 @@ export function wrongLockRead(
 export type Handled = HandledFields<
   LockOperation,
   {
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    AcquireLock:
+      'resource' | 'owner' | 'expiresMs' | 'claim' | 'waitMs' | 'waitedMs' | 'givesUp' | 'ephemeral';
     ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
     ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';

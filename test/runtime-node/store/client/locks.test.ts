@@ -66,15 +66,18 @@ describe('acquiring a lock', () => {
     expect(await lock.release()).toBe(false);
   });
 
-  it('waits, with the same owner, and with pauses of at least 100 ms', async () => {
-    const node = await fakeNode(BUSY, BUSY, LOCKED);
+  it('waits with one owner and claim, and pauses for at least 100 ms if a node does not keep its request', async () => {
+    const node = await fakeNode(BUSY, BUSY, BUSY, LOCKED);
     const startedAt = performance.now();
 
     const options = { expiresMs: 1_000, waitMs: 600_000, retryMs: 1 };
     const lock = await clientOf([node.endpoint]).locks.acquire('a', options);
 
     expect(lock.isAcquired).toBe(true);
-    expect(new Set(node.asked.map(({ body }) => body['owner'])).size).toBe(1);
+    expect(new Set(node.asked.map(({ body }) => JSON.stringify([body['owner'], body['claim']]))).size).toBe(
+      1,
+    );
+    expect(node.asked.map(({ body }) => body['waitMs'])).toEqual([0, 750, 750, 750]);
     expect(performance.now() - startedAt).toBeGreaterThanOrEqual(195);
   });
 
@@ -83,7 +86,10 @@ describe('acquiring a lock', () => {
 
     const lock = await clientOf([node.endpoint]).locks.acquire('a', { expiresMs: 1_000, waitMs: 120 });
 
-    expect([lock.isAcquired, node.asked.length]).toEqual([false, 2]);
+    expect([lock.isAcquired, node.asked.map(({ body }) => 'waitMs' in body)]).toEqual([
+      false,
+      [true, true, false],
+    ]);
   });
 
   it('attempts no more after that one, although the timer was early by the clock', async () => {
@@ -93,7 +99,7 @@ describe('acquiring a lock', () => {
 
     const lock = await clientOf([node.endpoint]).locks.acquire('a', { expiresMs: 1_000, waitMs: 20 });
 
-    expect([lock.isAcquired, node.asked.length]).toEqual([false, 2]);
+    expect([lock.isAcquired, node.asked.length]).toEqual([false, 3]);
   });
 
   it('refuses to wait without a pause', async () => {

@@ -181,17 +181,18 @@ describe('a session', () => {
     });
   });
 
-  it('asks again for what is locked, under the same id, as long as it waits', async () => {
+  it('waits for the lock of a refused write, and then sends the write again under the same id', async () => {
     const held = { type: 104, reason: 'held' };
-    const node = await nodeWith({ 'try-set': [held, held, SET] });
+    const node = await nodeWith({ 'try-set': [held, held, SET], 'try-acquire-exclusive-lock': [held] });
     const hasty = await nodeWith({ 'try-set': [held] });
 
     const { written } = await (await sessionOn(node)).set('k', 'v');
     const failure = await failureOf((await sessionOn(hasty, { lockWaitMs: 0 })).set('k', 'v'));
 
     expect([written, failure.code, failure.reason]).toEqual([true, 'alreadyLocked', 'held']);
-    const ids = node.asked.slice(1).map(({ body }) => body['operationIdLow']);
-    expect([ids.length, new Set(ids).size]).toEqual([3, 1]);
+    const [, first, wait, second, , third] = node.asked.map(({ body }) => body);
+    expect(wait).toMatchObject({ key: 'k', waitMs: 750 });
+    expect([second, third]).toEqual([first, first]);
   });
 
   it('is over when a node says that it was aborted', async () => {

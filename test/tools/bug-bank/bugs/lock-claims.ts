@@ -19,7 +19,7 @@ export const LOCK_CLAIMS: readonly Bug[] = [
         'let grant = grants.get(keyOf(target));',
         'let grant: ReturnType<Grants["get"]>;',
       ),
-      edit(GRANT, '...target, expiresMs, claim });', '...target, expiresMs });'),
+      edit(GRANT, '...target, ...wish });', '...target, expiresMs });'),
       edit(GRANT, 'code === LockCode.busy || grantedMs === 0', 'code === LockCode.busy'),
       edit(GRANT, 'startedAt + suspendedBefore + grantedMs', 'startedAt + suspendedBefore + expiresMs'),
     ),

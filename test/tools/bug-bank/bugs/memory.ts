@@ -86,7 +86,11 @@ export const MEMORY: readonly Bug[] = [
   bug(
     'lock-tables-unbounded',
     'transactions get locks beyond their share',
-    edit('core/actors/key-values/lock-room.ts', 'Math.max(bytes, beforeTurn) < half', 'beforeTurn >= 0'),
+    edit(
+      'core/actors/lock-room.ts',
+      'Math.max(bytesOfLocks(table), beforeTurn) < turn.limits.transactionLockBytes / 2',
+      'beforeTurn >= 0',
+    ),
   ),
   bug(
     'waiting-messages-unbounded',

@@ -226,7 +226,7 @@ export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'script-waits-for-ever',
       'a script waits for a lock beyond its limit',
-      edit(SCRIPTS, 'waitedMs >= lockWaitMs(turn, effect)', 'false'),
+      edit(SCRIPTS, 'leftMs <= 0', 'false'),
     ),
   ],
   'test/core/node/commit-counts.test.ts': [

@@ -262,18 +262,14 @@ const LINES: readonly Bug[] = [
     'a released lock goes to the next transaction that asks',
     edit(
       LOCKS,
-      '    firstOf(wanted, (one) => aheadOf(table, transaction, place?.number ?? table.next, one, now));',
-      '    undefined;',
+      '    firstOf(wanted, (one) => aheadOf(table, transaction, arrival, one, now))',
+      '    undefined',
     ),
   ),
   bug(
     'place-not-renewed',
     'a transaction that waits long loses its place in the queue, though it asks again',
-    edit(
-      LOCKS,
-      '      const kept = { ...place, endsAt: monotonicMs(now + LINE_MS) };',
-      '      const kept = { ...place, endsAt: monotonicMs(Math.max(now, place.endsAt)) };',
-    ),
+    edit(LOCKS, 'withRenewedPlace(table, place, now)', 'table'),
   ),
   bug(
     'released-locks-renewed',

@@ -247,12 +247,17 @@ export interface UnlockRequest extends GetLockRequest {
   claim?: number;
 }
 
-export interface LockRequest extends UnlockRequest {
+interface LeaseRequest extends UnlockRequest {
   /** The lease in milliseconds, from now. */
   expiresMs: number;
 }
 
-export interface ExtendLockRequest extends LockRequest {
+export interface LockRequest extends LeaseRequest {
+  /** Waits in line for a busy lock, for 0 to 750 ms. To keep the place, ask again within a second, with the same owner and claim, and a new operation id. */
+  waitMs?: number;
+}
+
+export interface ExtendLockRequest extends LeaseRequest {
   /** Numbers the extensions of a claim from 1 on. One that arrives after a later one is refused. */
   serial?: number;
 }
@@ -475,6 +480,8 @@ export interface CommitAnswer extends RollbackAnswer {
 interface TransactionLock extends OfTransaction, Stored, Identified {
   /** The lease in milliseconds; 0 for as long as the transaction lasts. @default 0 */
   expiresMs?: number;
+  /** If the lock is taken, the refusal comes only when the transaction's turn has come, or after this time: 0 to 750 ms. Then ask again. @default 0 */
+  waitMs?: number;
 }
 
 interface TransactionUnlock

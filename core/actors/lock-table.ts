@@ -1,6 +1,8 @@
 /**
- * The table in which a leader keeps the locks of transactions, both held and awaited. It is indexed by key, by owner, and by
- * expiry. `transaction-locks.ts` has the rules.
+ * The table in which a leader keeps locks, both held and awaited. It is indexed by key, by owner, and by expiry. The rules are in
+ * `key-values/transaction-locks.ts` for the locks of transactions, and in `locks/lines.ts` for distributed locks.
+ *
+ * A waiter has a place in the queue, and the place keeps its request until the lock is free (`waiters.ts`).
  */
 
 import {
@@ -13,7 +15,7 @@ import {
   successor,
   type Interval,
   type IntervalTree,
-} from '../../collections/interval-tree.js';
+} from '../collections/interval-tree.js';
 import {
   emptyOrderedMap,
   mapDelete,
@@ -21,11 +23,12 @@ import {
   mapGet,
   mapSet,
   type OrderedMap,
-} from '../../collections/ordered-map.js';
-import type { Bounded, KeyBound } from '../../keys/key-span.js';
-import { bucketNamed, keySpaceOf } from '../../keys/partition-of-key.js';
-import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import { LINE_MS, type LockNeed, type TransactionId } from '../../operations/transaction-command.js';
+} from '../collections/ordered-map.js';
+import type { Bounded, KeyBound } from '../keys/key-span.js';
+import { bucketNamed, keySpaceOf } from '../keys/partition-of-key.js';
+import { monotonicMs, type MonotonicMs } from '../machine/units.js';
+import type { Execution } from '../messages/execution.js';
+import { LINE_MS, type LockNeed, type TransactionId } from '../operations/transaction-command.js';
 
 /** The keys of nested buckets lie within the interval of a bucket, but do not belong to it. */
 export interface KeyInterval extends Interval {
@@ -54,6 +57,18 @@ export interface LockTable {
    * such locks.
    */
   readonly hasYielding?: true;
+  /** The number of requests that the places keep, and their memory. Absent until there is one. */
+  readonly kept?: { readonly count: number; readonly bytes: number };
+  /** The requests that their places keep no longer. The actor answers them in this turn. */
+  readonly due?: readonly KeptRequest[] | undefined;
+  /** Where a lock or a place has gone while others wait. The actor serves those waiters in this turn. */
+  readonly freed?: readonly KeyInterval[] | undefined;
+}
+
+/** Locks of ephemeral keys and ephemeral locks have a separate table. */
+export interface LockTables {
+  readonly persistent?: LockTable;
+  readonly ephemeral?: LockTable;
 }
 
 export interface HeldLock {
@@ -77,7 +92,18 @@ export interface Place {
   readonly number: number;
   readonly transaction: TransactionId;
   readonly claims: readonly Claim[];
+  /** With `requests`: when they are answered at the latest. The place then lasts for `LINE_MS` more. */
   readonly endsAt: MonotonicMs;
+  /** Undefined between two requests of the waiter. Otherwise at least one, the oldest first. */
+  readonly requests?: readonly KeptRequest[] | undefined;
+  /** Only for a client that polls for a distributed lock: when it last asked, and whether it had asked before. */
+  readonly poll?: { readonly at: MonotonicMs; readonly isRepeated: boolean } | undefined;
+}
+
+export interface KeptRequest {
+  readonly execution: Execution;
+  readonly since: MonotonicMs;
+  readonly bytes: number;
 }
 
 export interface Claim {
@@ -107,7 +133,9 @@ export const LOCK_BYTES = 1_000;
 const SHORT_NAME = 128;
 
 export function bytesOfLocks(table: LockTable | undefined): number {
-  return table === undefined ? 0 : table.size * LOCK_BYTES + (table.longNameBytes ?? 0);
+  return table === undefined
+    ? 0
+    : table.size * LOCK_BYTES + (table.longNameBytes ?? 0) + (table.kept?.bytes ?? 0);
 }
 
 /** An entry has the bounds of its keys twice: in its name, and in its interval. */
@@ -257,7 +285,7 @@ export function hold(
 export function withoutLock(table: LockTable, lock: HeldLock): LockTable {
   const { name, number, interval, type } = lock;
   return {
-    ...withName(table, name, -1),
+    ...withFreed(withName(table, name, -1), [lock]),
     held: intervalRemoved(table.held, interval.from, number),
     locks: mapDelete(table.locks, name),
     byEnd: mapDelete(table.byEnd, endOf(lock)),
@@ -270,13 +298,74 @@ export function withoutPlace(table: LockTable, place: Place): LockTable {
   const { name, claims } = place;
   let { line } = table;
   for (const claim of claims) line = intervalRemoved(line, claim.interval.from, claim.number);
-  return {
-    ...withName(table, name, -1),
+  const rest = {
+    ...withName(withDue(table, place), name, -1),
     line,
     places: mapDelete(table.places, name),
     byEnd: mapDelete(table.byEnd, endOf(place)),
     size: table.size - claims.length,
   };
+  return withFreed(rest, claims);
+}
+
+function withFreed(table: LockTable, gone: readonly (HeldLock | Claim)[]): LockTable {
+  if (table.line === undefined) return table;
+  let { freed } = table;
+  for (const { interval } of gone)
+    forEachMeeting(table.line, interval, () => {
+      freed = [...(freed ?? []), interval];
+      return false;
+    });
+  return freed === table.freed ? table : { ...table, freed };
+}
+
+/** Changes a place, which keeps its position in the queue. */
+export function withPlace(
+  table: LockTable,
+  place: Place,
+  change: Partial<Pick<Place, 'endsAt' | 'requests' | 'poll'>>,
+): LockTable {
+  const changed = { ...place, ...change };
+  return {
+    ...table,
+    places: mapSet(table.places, place.name, changed),
+    byEnd: withEnd(table.byEnd, place, changed),
+  };
+}
+
+/** Lets a place last for `LINE_MS` from now. One that keeps a request needs no renewal. */
+export function withRenewedPlace(table: LockTable, place: Place, now: MonotonicMs): LockTable {
+  return place.requests === undefined
+    ? withPlace(table, place, { endsAt: monotonicMs(now + LINE_MS) })
+    : table;
+}
+
+/** Lets a place keep a request until that time at the latest. */
+export function withRequest(
+  table: LockTable,
+  place: Place,
+  request: KeptRequest,
+  until: MonotonicMs,
+): LockTable {
+  const { count = 0, bytes = 0 } = table.kept ?? {};
+  const endsAt = place.requests === undefined || until < place.endsAt ? until : place.endsAt;
+  return {
+    ...withPlace(table, place, { endsAt, requests: [...(place.requests ?? []), request] }),
+    kept: { count: count + 1, bytes: bytes + request.bytes },
+  };
+}
+
+/** Makes the requests of a place due. The place stays for the waiter's next request. */
+export function withoutRequests(table: LockTable, place: Place, now: MonotonicMs): LockTable {
+  if (place.requests === undefined) return table;
+  return withPlace(withDue(table, place), place, { endsAt: monotonicMs(now + LINE_MS), requests: undefined });
+}
+
+function withDue(table: LockTable, { requests }: Place): LockTable {
+  if (requests === undefined || table.kept === undefined) return table;
+  const count = table.kept.count - requests.length;
+  const bytes = requests.reduce((left, request) => left - request.bytes, table.kept.bytes);
+  return { ...table, kept: { count, bytes }, due: [...(table.due ?? []), ...requests] };
 }
 
 /** Numbers are padded to this width, so that they sort correctly as text. */
@@ -286,7 +375,7 @@ function endOf({ endsAt, number }: HeldLock | Place): string {
   return `${String(Math.ceil(endsAt)).padStart(DIGITS, '0')}${number}`;
 }
 
-export function withEnd<T extends HeldLock | Place>(
+function withEnd<T extends HeldLock | Place>(
   byEnd: LockTable['byEnd'],
   old: T | undefined,
   changed: T,
@@ -295,11 +384,24 @@ export function withEnd<T extends HeldLock | Place>(
   return mapSet(others, endOf(changed), changed);
 }
 
-/** The table without expired locks and queue entries. */
+/** When the first lock, place or request of the table ends; undefined if it is empty. */
+export function firstEnd({ byEnd }: LockTable): MonotonicMs | undefined {
+  let first: MonotonicMs | undefined;
+  mapForEach(byEnd, (_end, { endsAt }) => {
+    first = endsAt;
+    return false;
+  });
+  return first;
+}
+
+/** The table without expired locks and queue entries. Requests whose time is over become due. */
 export function withoutOver(before: LockTable, now: MonotonicMs): LockTable {
   const over: (HeldLock | Place)[] = [];
   mapForEach(before.byEnd, (_end, one) => one.endsAt <= now && over.push(one) > 0);
   let table = before;
-  for (const one of over) table = one.kind === 'lock' ? withoutLock(table, one) : withoutPlace(table, one);
+  for (const one of over) {
+    if (one.kind === 'lock') table = withoutLock(table, one);
+    else table = one.requests === undefined ? withoutPlace(table, one) : withoutRequests(table, one, now);
+  }
   return table;
 }
