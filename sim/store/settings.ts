@@ -125,6 +125,7 @@ export const SIDE_CLIENT_NAMES = [
   'extensions',
   'listings',
   'bursts',
+  'waiters',
 ] as const;
 export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 

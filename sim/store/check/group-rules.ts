@@ -29,6 +29,7 @@ import type { RangeRules } from './range-rules.js';
 import { checkForgotten, compareAll, compareChanges, execute, type Reference } from './reference.js';
 import type { ThreadTurn } from './thread-turn.js';
 import type { TransactionRules } from './transaction-rules.js';
+import { checkWaiters } from './waiter-rules.js';
 import { operationsIn } from '../../../core/operations/joined-writes.js';
 import { namedIn, soleOperationOf } from '../../../core/operations/log-entry.js';
 
@@ -78,6 +79,7 @@ export function checkGroups(
     checkApplied(historyOf(id), known, group, isCopy);
     if (!after.halted && thread?.has(id) !== false) checkUpToDate(group, after, nowMs);
     checkWaiting(known, group);
+    if (!after.halted && thread?.has(id) !== false) checkWaiters(known, group);
     checkOutvoted(known, group);
     const reference = referenceOf(id);
     catchUp(reference, historyOf(id), retryWindow, transactions, ranges);

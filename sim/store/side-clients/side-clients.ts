@@ -27,6 +27,7 @@ import { observers } from './observers.js';
 import { pairs } from './pairs.js';
 import type { Round, RoundContext, SideClient } from './round.js';
 import { statements } from './statements.js';
+import { waiters } from './waiters.js';
 
 export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   pairs,
@@ -44,6 +45,7 @@ export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   extensions,
   listings,
   bursts,
+  waiters,
 };
 
 const US_PER_MS = 1_000;

@@ -28,6 +28,7 @@ import { MEMORY_BY_TEST } from './bugs/memory.js';
 import { APPEND_QUORUM } from './bugs/append-quorum.js';
 import { HEALTH } from './bugs/health.js';
 import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
+import { WAITERS_BY_TEST } from './bugs/waiters.js';
 import { SHARING_BY_TEST } from './bugs/sharing.js';
 import { LEAN_SEEDS } from './bugs/lean-seeds.js';
 import { OUTPUTS } from './bugs/outputs.js';
@@ -75,6 +76,7 @@ const ALL = [
     MEMORY_BY_TEST,
     ONE_ROUND_BY_TEST,
     SHARING_BY_TEST,
+    WAITERS_BY_TEST,
     LEAN_SEEDS,
     OUTPUTS,
     OVERLOAD,

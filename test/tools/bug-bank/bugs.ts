@@ -41,6 +41,7 @@ import { RUNTIME } from './bugs/runtime.js';
 import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
 import { ONE_ROUND } from './bugs/one-round.js';
+import { WAITERS } from './bugs/waiters.js';
 import { SHARING_OF_COMMITS } from './bugs/sharing.js';
 import { EXPIRY } from './bugs/expiry.js';
 import { RESTORED_COUNTERS } from './bugs/restored-counters.js';
@@ -109,6 +110,7 @@ export const BUGS: readonly Bug[] = [
   ...SHORT_COMMITS,
   ...ONE_ROUND,
   ...SHARING_OF_COMMITS,
+  ...WAITERS,
   ...SETTLING,
   ...EXPIRY,
   ...YIELDING,
