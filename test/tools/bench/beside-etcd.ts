@@ -3,6 +3,13 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 
 import { openClientBanks } from './client-banks.js';
+import { offerCalls } from './closed-loop.js';
+import {
+  openClientContenders,
+  openEtcdContenders,
+  type Contenders,
+  type ContentionOffer,
+} from './contention.js';
 import { openEtcdBanks } from './etcd-bank.js';
 import { openEtcdWire } from './etcd-wire.js';
 import { openGrpcWire } from './grpc-wire.js';
@@ -20,7 +27,7 @@ const STEADY_ROUNDS = 7;
 const WARM_UP_SECONDS = 2;
 const SECOND_PORT = 23_100;
 
-type AnyOffer = Offer | TransferOffer;
+type AnyOffer = Offer | TransferOffer | ContentionOffer;
 
 /** A steady window is long enough for checkpoints and full collections. */
 const OFFERS: readonly AnyOffer[] = [
@@ -35,12 +42,20 @@ const OFFERS: readonly AnyOffer[] = [
   { work: 'transaction', outstanding: 1, seconds: 3 },
   { work: 'transfer', keys: 10_000, outstanding: 64, seconds: 5 },
   { work: 'transfer', keys: 16, outstanding: 64, seconds: 5 },
+  { work: 'lock', outstanding: 2, seconds: 5 },
+  { work: 'lock', outstanding: 50, seconds: 5 },
+  { work: 'counter', outstanding: 2, seconds: 5 },
+  { work: 'counter', outstanding: 50, seconds: 5 },
+  { work: 'counter', outstanding: 200, seconds: 5 },
 ];
 
 const TRANSFER_NOTES: readonly string[] = [
   'Transfers reach Wavetank through its TypeScript client, over HTTP. Only committed ones count, and the sum of the balances was unchanged.',
   'After a conflict, a transfer in etcd is retried without limit, and a session up to ten times. A script that is aborted has failed.',
 ];
+
+const CONTENTION_NOTE =
+  'One lock and one counter reach Wavetank through its TypeScript client, over HTTP. The rate of a lock is that of its hand-overs.';
 
 interface System {
   readonly name: string;
@@ -103,6 +118,7 @@ export async function benchEtcd(names?: readonly string[]): Promise<Section> {
       'Each row has all requests of its windows. At a fixed rate they arrive at random, and a latency counts from when a request was due.',
       'etcd gets unary calls, which are all that it has for these. Wavetank gets its batch streams.',
       ...(offers.some(({ work }) => work === 'transfer') ? TRANSFER_NOTES : []),
+      ...(offers.some(isContention) ? [CONTENTION_NOTE] : []),
       ...clusters.notes,
       ...alone.notes,
     ],
@@ -111,6 +127,7 @@ export async function benchEtcd(names?: readonly string[]): Promise<Section> {
 
 function nameOf(offer: AnyOffer): string {
   if (offer.work === 'transfer') return `transfer on ${offer.keys} keys, ${offer.outstanding} outstanding`;
+  if (isContention(offer)) return `one ${offer.work}, ${offer.outstanding} clients`;
   const { work, perSecond, outstanding } = offer;
   return `${work}, ${perSecond === undefined ? `${outstanding} outstanding` : `${perSecond} a second`}`;
 }
@@ -182,7 +199,9 @@ async function contest(offers: readonly AnyOffer[], starts: Starts): Promise<Con
       rows.push(
         ...(await (offer.work === 'transfer'
           ? compareTransfers(systems, offer)
-          : compareWires(systems, offer))),
+          : isContention(offer)
+            ? compareContenders(systems, offer)
+            : compareWires(systems, offer))),
       );
     return { rows, notes };
   } finally {
@@ -193,6 +212,10 @@ async function contest(offers: readonly AnyOffer[], starts: Starts): Promise<Con
 
 function isEtcd(name: string): boolean {
   return name.startsWith('etcd');
+}
+
+function isContention(offer: AnyOffer): offer is ContentionOffer {
+  return offer.work === 'lock' || offer.work === 'counter';
 }
 
 function isSteady(offer: AnyOffer): boolean {
@@ -232,6 +255,32 @@ async function compareTransfers(systems: readonly System[], offer: TransferOffer
     return rows;
   } finally {
     for (const banks of opened) await banks.close();
+  }
+}
+
+async function compareContenders(
+  systems: readonly System[],
+  offer: ContentionOffer,
+): Promise<readonly Row[]> {
+  const opened: Contenders[] = [];
+  const contestants: Contestant[] = [];
+  try {
+    for (const { name, cluster } of systems) {
+      const all = isEtcd(name)
+        ? await openEtcdContenders(cluster.ports, offer)
+        : openClientContenders(cluster.ports, offer);
+      opened.push(all);
+      for (const [way, one] of Object.entries(all.byWay)) {
+        const load = (seconds: number): Promise<Answers> =>
+          offerCalls((client) => one.call(client), { ...offer, seconds });
+        contestants.push({ name: `${name}, ${way}`, cluster, load });
+      }
+    }
+    const rows = await compare(contestants, offer);
+    for (const { byWay } of opened) for (const one of Object.values(byWay)) await one.check();
+    return rows;
+  } finally {
+    for (const all of opened) await all.close();
   }
 }
 

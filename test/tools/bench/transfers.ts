@@ -1,12 +1,11 @@
 /** Transfers between two random accounts, with a fixed number outstanding. A transfer reads both balances and writes both. */
 
+import { offerCalls, type Loop } from './closed-loop.js';
 import type { Answers } from './offered-load.js';
 
-export interface TransferOffer {
+export interface TransferOffer extends Loop {
   readonly work: 'transfer';
   readonly keys: number;
-  readonly outstanding: number;
-  readonly seconds: number;
 }
 
 /** One way to keep accounts in one system. A balance is a number in decimal text. */
@@ -34,33 +33,12 @@ export async function openAccounts(bank: Bank, name: string, count: number): Pro
 }
 
 /** Resolves when every transfer has ended. */
-export async function offerTransfers(
-  bank: Bank,
-  accounts: readonly string[],
-  { outstanding, seconds }: Pick<TransferOffer, 'outstanding' | 'seconds'>,
-): Promise<Answers> {
-  const until = performance.now() + 1_000 * seconds;
-  const latenciesMs: number[] = [];
-  let failed = 0;
-  let late = 0;
-
-  async function keepTransferring(): Promise<void> {
-    for (let begunAt = performance.now(); begunAt < until; begunAt = performance.now()) {
-      const from = Math.floor(Math.random() * accounts.length);
-      const to = (from + 1 + Math.floor(Math.random() * (accounts.length - 1))) % accounts.length;
-      try {
-        await bank.transfer(accounts[from] as string, accounts[to] as string);
-        const now = performance.now();
-        latenciesMs.push(now - begunAt);
-        if (now > until) late += 1;
-      } catch {
-        failed += 1;
-      }
-    }
-  }
-
-  await Promise.all(Array.from({ length: outstanding }, keepTransferring));
-  return { latenciesMs, failed, late };
+export function offerTransfers(bank: Bank, accounts: readonly string[], loop: Loop): Promise<Answers> {
+  return offerCalls(() => {
+    const from = Math.floor(Math.random() * accounts.length);
+    const to = (from + 1 + Math.floor(Math.random() * (accounts.length - 1))) % accounts.length;
+    return bank.transfer(accounts[from] as string, accounts[to] as string);
+  }, loop);
 }
 
 /** @throws Error if the transfers have changed the sum of the balances. */
