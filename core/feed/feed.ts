@@ -57,7 +57,7 @@ import {
   type Layout,
 } from '../watches/scope.js';
 import { clusterOf, layoutOf, mapOfState, type FeedNode } from './layout.js';
-import { allMirrors, mirrorFor, noMirrors, type Mirrors } from './mirrors.js';
+import { allShadows, shadowFor, noShadows, type Shadows } from './shadows.js';
 import { planWatch, type Plan } from './opening.js';
 import { refill } from './refill.js';
 import { dropReplica, newSource, replicaOf, replicasIn } from './replicas.js';
@@ -93,8 +93,8 @@ export interface Feed {
    * their keys.
    */
   replicas: Map<number, Source>;
-  readonly mirrors: Mirrors;
-  /** By partition: the requests of other nodes for its changes (`mirrors.ts`), which are answered when a change comes. */
+  readonly shadows: Shadows;
+  /** By partition: the requests of other nodes for its changes (`shadows.ts`), which are answered when a change comes. */
   readonly waiting: Map<number, readonly WaitingRequest[]>;
   /** The partitions that have new changes, or a timed-out request, so that their `waiting` requests are answered next. */
   readonly grown: Set<number>;
@@ -133,7 +133,7 @@ export function startFeed(start: NodeStep, own: FeedNode, limits: FeedLimits): F
     state: start.state,
     layout: layoutOf(mapOfState(start.state, own.partitions)),
     replicas: replicasIn(start.state),
-    mirrors: noMirrors(),
+    shadows: noShadows(),
     waiting: new Map(),
     grown: new Set(),
     bytesSinceTrim: 0,
@@ -242,7 +242,7 @@ function planIn(feed: Feed, request: WatchRequest): Plan {
       find(partition, from) {
         const own = ownSource(feed, partition);
         if (own !== undefined && (from === undefined || reachesBackTo(own.history, from))) return own;
-        return mirrorFor(feed, partition, from, own !== undefined);
+        return shadowFor(feed, partition, from, own !== undefined);
       },
       standingOf: (source) => ({ reached: reachedBy(state, source), owned: ownedBy(state, source) }),
     },
@@ -312,8 +312,8 @@ export function partitionIn({ state }: Feed, group: number): PartitionState {
 }
 
 /** All histories of the node. */
-export function sourcesOf({ replicas, mirrors }: Feed): readonly Source[] {
-  return [...replicas.values(), ...allMirrors(mirrors)];
+export function sourcesOf({ replicas, shadows }: Feed): readonly Source[] {
+  return [...replicas.values(), ...allShadows(shadows)];
 }
 
 function refusalOfWatch(feed: Feed, request: WatchRequest): WatchRefused | undefined {

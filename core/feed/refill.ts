@@ -6,7 +6,7 @@
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import type { WatchCursor } from '../watches/cursor.js';
 import { prependFrom, reachesBackTo } from '../watches/history.js';
-import { mirrorFor, removeMirror, type Asker } from './mirrors.js';
+import { shadowFor, removeShadow, type Asker } from './shadows.js';
 import type { Source } from './source.js';
 
 /** The maximum number of attempts to fetch held changes for one replica. A limit is needed because perhaps no node has the changes. */
@@ -26,16 +26,16 @@ export function refill(asker: Asker, replica: Source, held: readonly Timestamp[]
   const time =
     missing.find((one) => missed !== undefined && compareTimestamps(one, missed) > 0) ?? missing[0];
   if (time === undefined || misses >= MAX_MISSES) return;
-  const mirror = mirrorFor(asker, partition, cursorAt(time), true);
-  if (mirror === 'loading') return;
-  if (mirror === 'unavailable') {
+  const shadow = shadowFor(asker, partition, cursorAt(time), true);
+  if (shadow === 'loading') return;
+  if (shadow === 'unavailable') {
     replica.misses = misses + 1;
     replica.missed = time;
     return;
   }
-  if ((mirror.standing?.reached.index ?? 0) < history.lost.index) return;
-  prependFrom(history, mirror.history);
+  if ((shadow.standing?.reached.index ?? 0) < history.lost.index) return;
+  prependFrom(history, shadow.history);
   // A successful attempt counts towards `MAX_MISSES` too, because `watchHeldHistoryBytes` may drop the changes again.
   replica.misses = misses + 1;
-  if (mirror.readers === 0) removeMirror(asker.mirrors, mirror);
+  if (shadow.readers === 0) removeShadow(asker.shadows, shadow);
 }

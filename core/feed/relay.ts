@@ -1,6 +1,6 @@
 /**
- * The exchange of change histories between nodes. It keeps this node's mirrors (its copies of other nodes' histories) up to date,
- * and answers the requests of other nodes' mirrors.
+ * The exchange of change histories between nodes. It keeps this node's shadows (its copies of other nodes' histories) up to date,
+ * and answers the requests of other nodes' shadows.
  *
  * The host carries the messages, and calls `tickRelay` at regular times while `isRelayActive`.
  */
@@ -11,17 +11,17 @@ import { append, endReaders, ownSource, retryOpenings, tidy, type Feed } from '.
 import { LagReason } from '../watches/frames.js';
 import { historyFrom } from '../watches/history.js';
 import { clusterOf, nodesOf } from './layout.js';
-import { allMirrors, askNext, endRequest, removeMirror, WAIT_TICKS, type Mirror } from './mirrors.js';
+import { allShadows, askNext, endRequest, removeShadow, WAIT_TICKS, type Shadow } from './shadows.js';
 import type { HistoryAnswer, HistoryAsk, RelayMail, RelayMessage } from '../watches/relay-messages.js';
 import { ownedBy, reachedBy } from './source.js';
 
 export const RELAY_TICK_MS = 200;
 
-/** A mirror that gets no answer for this number of ticks ends its watches. */
+/** A shadow that gets no answer for this number of ticks ends its watches. */
 const SILENT_TICKS = 25;
-/** The number of ticks for which a mirror is kept after its last watch has closed, because that watch may resume. */
+/** The number of ticks for which a shadow is kept after its last watch has closed, because that watch may resume. */
 const UNUSED_TICKS = 50;
-/** The number of ticks for which a failed mirror is kept, to answer the watches that wanted it. */
+/** The number of ticks for which a failed shadow is kept, to answer the watches that wanted it. */
 const FAILED_TICKS = 15;
 
 /**
@@ -31,12 +31,12 @@ const FAILED_TICKS = 15;
  */
 export function receiveRelay(feed: Feed, from: number, message: RelayMessage, isReady: boolean): void {
   if (message.type === 'HistoryAsk') return asked(feed, from, message, isReady);
-  const mirror = feed.mirrors.byQuestion.get(message.id);
-  if (mirror?.asked?.node !== from) return;
-  if (message.type === 'HistoryAnswer') answered(feed, mirror, from, message);
+  const shadow = feed.shadows.byQuestion.get(message.id);
+  if (shadow?.asked?.node !== from) return;
+  if (message.type === 'HistoryAnswer') answered(feed, shadow, from, message);
   else {
-    mirror.isLost ||= message.isLost;
-    turnAway(feed, mirror, from);
+    shadow.isLost ||= message.isLost;
+    turnAway(feed, shadow, from);
   }
 }
 
@@ -47,22 +47,22 @@ export function takeRelayMail(feed: Feed): readonly RelayMail[] {
     feed.waiting.delete(partition);
   }
   feed.grown.clear();
-  return feed.mirrors.outbox.splice(0);
+  return feed.shadows.outbox.splice(0);
 }
 
-export function hasRelayMail({ grown, mirrors }: Feed): boolean {
-  return grown.size > 0 || mirrors.outbox.length > 0;
+export function hasRelayMail({ grown, shadows }: Feed): boolean {
+  return grown.size > 0 || shadows.outbox.length > 0;
 }
 
-export function isRelayActive({ mirrors, waiting, opening }: Feed): boolean {
-  return mirrors.byPartition.size > 0 || waiting.size > 0 || opening.size > 0;
+export function isRelayActive({ shadows, waiting, opening }: Feed): boolean {
+  return shadows.byPartition.size > 0 || waiting.size > 0 || opening.size > 0;
 }
 
 export function tickRelay(feed: Feed): void {
   for (const [partition, questions] of feed.waiting) {
     for (const question of questions) if ((question.ticksLeft -= 1) <= 0) feed.grown.add(partition);
   }
-  for (const mirror of allMirrors(feed.mirrors)) tickMirror(feed, mirror);
+  for (const shadow of allShadows(feed.shadows)) tickShadow(feed, shadow);
   for (const opening of feed.opening.values()) opening.ticksLeft -= 1;
   retryOpenings(feed);
 }
@@ -82,63 +82,63 @@ function answer(feed: Feed, node: number, ask: HistoryAsk): void {
   const source = ownSource(feed, ask.partition);
   if (source === undefined) return refuse(feed, node, ask);
   const standing = { reached: reachedBy(feed.state, source), owned: ownedBy(feed.state, source) };
-  feed.mirrors.outbox.push({
+  feed.shadows.outbox.push({
     to: node,
     message: excerptFor(ask, source.history, standing, feed.limits.watchMaxBufferedBytes),
   });
 }
 
-function refuse({ mirrors }: Feed, node: number, { id }: HistoryAsk): void {
-  mirrors.outbox.push({ to: node, message: { type: 'HistoryRefusal', id, isLost: false } });
+function refuse({ shadows }: Feed, node: number, { id }: HistoryAsk): void {
+  shadows.outbox.push({ to: node, message: { type: 'HistoryRefusal', id, isLost: false } });
 }
 
-function answered(feed: Feed, mirror: Mirror, node: number, message: HistoryAnswer): void {
+function answered(feed: Feed, shadow: Shadow, node: number, message: HistoryAnswer): void {
   const { lost, items, reached, hasMore, owned } = message;
-  endRequest(feed.mirrors, mirror);
-  if (lost !== undefined) mirror.history = { ...historyFrom(mirror.partition, EMPTY_PARTITION), lost };
-  mirror.standing = { reached, owned: owned ?? mirror.standing?.owned ?? [] };
-  mirror.isUpToDate = !hasMore && (mirror.isUpToDate || owned !== undefined);
-  if (mirror.isUpToDate) mirror.phase = 'following';
-  mirror.host = node;
-  mirror.tried.clear();
-  mirror.isLost = false;
-  mirror.silentTicks = 0;
-  for (const item of items) append(feed, mirror, item);
-  tidy(feed, mirror);
-  // A replica that is behind the mirror answers at once, and with nothing. It is asked again at the next tick.
-  if (hasMore || mirror.isUpToDate) askNext(feed, mirror);
+  endRequest(feed.shadows, shadow);
+  if (lost !== undefined) shadow.history = { ...historyFrom(shadow.partition, EMPTY_PARTITION), lost };
+  shadow.standing = { reached, owned: owned ?? shadow.standing?.owned ?? [] };
+  shadow.isUpToDate = !hasMore && (shadow.isUpToDate || owned !== undefined);
+  if (shadow.isUpToDate) shadow.phase = 'following';
+  shadow.host = node;
+  shadow.tried.clear();
+  shadow.isLost = false;
+  shadow.silentTicks = 0;
+  for (const item of items) append(feed, shadow, item);
+  tidy(feed, shadow);
+  // A replica that is behind the shadow answers at once, and with nothing. It is asked again at the next tick.
+  if (hasMore || shadow.isUpToDate) askNext(feed, shadow);
   if (owned !== undefined) retryOpenings(feed);
 }
 
-function turnAway(feed: Feed, mirror: Mirror, node: number): void {
-  endRequest(feed.mirrors, mirror);
-  mirror.tried.add(node);
-  askAgain(feed, mirror);
+function turnAway(feed: Feed, shadow: Shadow, node: number): void {
+  endRequest(feed.shadows, shadow);
+  shadow.tried.add(node);
+  askAgain(feed, shadow);
 }
 
-function askAgain(feed: Feed, mirror: Mirror): void {
-  askNext(feed, mirror);
-  if (mirror.phase !== 'failed') return;
-  mirror.unusedTicks = 0;
-  endReaders(feed, mirror, LagReason.stateReplaced);
-  // A failed mirror is kept to show that its start cursor is unavailable. One that failed after its first answer does not show
+function askAgain(feed: Feed, shadow: Shadow): void {
+  askNext(feed, shadow);
+  if (shadow.phase !== 'failed') return;
+  shadow.unusedTicks = 0;
+  endReaders(feed, shadow, LagReason.stateReplaced);
+  // A failed shadow is kept to show that its start cursor is unavailable. One that failed after its first answer does not show
   // that, so remove it.
-  if (mirror.standing !== undefined) removeMirror(feed.mirrors, mirror);
+  if (shadow.standing !== undefined) removeShadow(feed.shadows, shadow);
   retryOpenings(feed);
 }
 
-function tickMirror(feed: Feed, mirror: Mirror): void {
-  const isFailed = mirror.phase === 'failed';
-  mirror.unusedTicks = mirror.readers > 0 && !isFailed ? 0 : mirror.unusedTicks + 1;
-  if (mirror.unusedTicks > (isFailed ? FAILED_TICKS : UNUSED_TICKS))
-    return removeMirror(feed.mirrors, mirror);
+function tickShadow(feed: Feed, shadow: Shadow): void {
+  const isFailed = shadow.phase === 'failed';
+  shadow.unusedTicks = shadow.readers > 0 && !isFailed ? 0 : shadow.unusedTicks + 1;
+  if (shadow.unusedTicks > (isFailed ? FAILED_TICKS : UNUSED_TICKS))
+    return removeShadow(feed.shadows, shadow);
   if (isFailed) return;
-  mirror.silentTicks += 1;
-  if (mirror.silentTicks > SILENT_TICKS && mirror.phase === 'following') {
-    endReaders(feed, mirror, LagReason.shutdown);
-    return removeMirror(feed.mirrors, mirror);
+  shadow.silentTicks += 1;
+  if (shadow.silentTicks > SILENT_TICKS && shadow.phase === 'following') {
+    endReaders(feed, shadow, LagReason.shutdown);
+    return removeShadow(feed.shadows, shadow);
   }
-  const { asked: question } = mirror;
-  if (question === undefined) askAgain(feed, mirror);
-  else if ((question.ticksLeft -= 1) <= 0) turnAway(feed, mirror, question.node);
+  const { asked: question } = shadow;
+  if (question === undefined) askAgain(feed, shadow);
+  else if ((question.ticksLeft -= 1) <= 0) turnAway(feed, shadow, question.node);
 }

@@ -1,4 +1,4 @@
-/** Where a feed gets the changes of a partition: from the node's own replica, or from a mirror of another node's history. */
+/** Where a feed gets the changes of a partition: from the node's own replica, or from a shadow of another node's history. */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { radixGet } from '../collections/radix-array.js';
@@ -12,7 +12,7 @@ export interface Source {
   readonly partition: number;
   history: ChangeHistory;
   /**
-   * How far the history reaches, and which ranges the partition owns there. Set for a mirror, and for a replica that is gone; for
+   * How far the history reaches, and which ranges the partition owns there. Set for a shadow, and for a replica that is gone; for
    * a live replica it is read from the node's state.
    */
   standing: Standing | undefined;

@@ -195,9 +195,9 @@ export function createWatchers(seed: number, partitions: number, wasPending: boo
     if (watcher.phase !== 'open') return;
     for (const [partition, { source, isOwner }] of watcher.places) {
       // Compute the index up to which the watcher must have got all changes. Take it from the node's replica, so that the feed is
-      // not checked against itself. A mirror (changes relayed from another node) has no local replica.
-      const isMirror = feed.mirrors.byPartition.get(partition)?.some((mirror) => mirror === source) === true;
-      const own = isOwner && !isMirror ? partitionIn(feed, partition).applied : 0;
+      // not checked against itself. A shadow (changes relayed from another node) has no local replica.
+      const isShadow = feed.shadows.byPartition.get(partition)?.some((shadow) => shadow === source) === true;
+      const own = isOwner && !isShadow ? partitionIn(feed, partition).applied : 0;
       client.history.owed.push({ partition, index: Math.max(own, reachedBy(feed.state, source).index) });
     }
   }

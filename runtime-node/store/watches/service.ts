@@ -263,7 +263,7 @@ function bytesOfFrame(frame: WatchFrame): number {
 
 function watchMetrics(feed: Feed | undefined, lagged: number): string {
   const bytes = (feed ? sourcesOf(feed) : []).reduce((sum, { history }) => sum + history.bytes, 0);
-  const relayed = feed?.mirrors.byPartition.size ?? 0;
+  const relayed = feed?.shadows.byPartition.size ?? 0;
   const rows = [
     ['wavetank_watches', 'gauge', 'Open watches.', feed?.watchers.size ?? 0],
     ['wavetank_watches_lagged_total', 'counter', 'Watches that ended with "lagged".', lagged],

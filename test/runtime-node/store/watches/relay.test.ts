@@ -116,7 +116,7 @@ it('a watch goes on when the replica that is relayed stops', async () => {
   const { lastModified: from } = await admin.keys.set('last', 'v');
   const watch = client.keys.watch({ key: 'last' }, { from });
   await watch.opened;
-  // The replica that a mirror asks first.
+  // The replica that a shadow asks first.
   const replicas = nodes.filter((node) => node !== far);
   const relayed = replicas[idOf(far) % replicas.length] as Service;
 

@@ -1,7 +1,7 @@
 /**
- * Mirrors: copies of the history of a partition that another node has. Watches read them as they read the node's own replicas.
+ * Shadows: copies of the history of a partition that another node has. Watches read them as they read the node's own replicas.
  *
- * A mirror begins at the cursor of the watch that first needed it. Later watches share it if it reaches back far enough.
+ * A shadow begins at the cursor of the watch that first needed it. Later watches share it if it reaches back far enough.
  */
 
 import { compareTimestamps } from '../clock/hybrid-clock.js';
@@ -16,10 +16,10 @@ import type { Layout } from '../watches/scope.js';
 import { clusterOf, nodesOf, placedNodes, type FeedNode } from './layout.js';
 import type { Source } from './source.js';
 
-export interface Mirror extends Source {
-  /** The cursor after which the mirror has changes; absent if it began at the present. */
+export interface Shadow extends Source {
+  /** The cursor after which the shadow has changes; absent if it began at the present. */
   readonly from: WatchCursor | undefined;
-  /** `loading` until the mirror has first caught up with a replica, then `following`; `failed` when no node has the history. */
+  /** `loading` until the shadow has first caught up with a replica, then `following`; `failed` when no node has the history. */
   phase: 'loading' | 'following' | 'failed';
   /** The newest answer brought all changes that its sender had, and `standing.owned` is as of that answer. */
   isUpToDate: boolean;
@@ -37,16 +37,16 @@ export interface Mirror extends Source {
   unusedTicks: number;
 }
 
-export interface Mirrors {
-  readonly byPartition: Map<number, Mirror[]>;
-  readonly byQuestion: Map<string, Mirror>;
+export interface Shadows {
+  readonly byPartition: Map<number, Shadow[]>;
+  readonly byQuestion: Map<string, Shadow>;
   questions: number;
   outbox: RelayMail[];
 }
 
-/** The parts of the feed that a mirror needs. */
+/** The parts of the feed that a shadow needs. */
 export interface Asker {
-  readonly mirrors: Mirrors;
+  readonly shadows: Shadows;
   readonly own: FeedNode;
   readonly state: NodeState;
   readonly layout: Layout;
@@ -56,22 +56,22 @@ export interface Asker {
 export const WAIT_TICKS = 5;
 const ANSWER_TICKS = 4;
 
-export function noMirrors(): Mirrors {
+export function noShadows(): Shadows {
   return { byPartition: new Map(), byQuestion: new Map(), questions: 0, outbox: [] };
 }
 
 /**
- * A mirror that has all changes after the cursor. If there is none, one begins to load.
+ * A shadow that has all changes after the cursor. If there is none, one begins to load.
  *
  * @param isLostHere this node's own history does not reach back so far.
  */
-export function mirrorFor(
+export function shadowFor(
   asker: Asker,
   partition: number,
   from: WatchCursor | undefined,
   isLostHere: boolean,
-): Mirror | 'loading' | 'unavailable' {
-  const known = asker.mirrors.byPartition.get(partition) ?? [];
+): Shadow | 'loading' | 'unavailable' {
+  const known = asker.shadows.byPartition.get(partition) ?? [];
   const fitting = known.find(
     ({ phase, history }) => phase === 'following' && (from === undefined || reachesBackTo(history, from)),
   );
@@ -79,23 +79,23 @@ export function mirrorFor(
     fitting.unusedTicks = 0;
     return fitting.isUpToDate ? fitting : 'loading';
   }
-  if (from !== undefined && known.some((mirror) => provesLoss(mirror, from))) return 'unavailable';
+  if (from !== undefined && known.some((shadow) => provesLoss(shadow, from))) return 'unavailable';
   const loading = known.find(({ phase }) => phase === 'loading');
   if (loading !== undefined) {
     loading.unusedTicks = 0;
     return 'loading';
   }
-  const mirror = newMirror(partition, from, isLostHere);
-  asker.mirrors.byPartition.set(partition, [...known, mirror]);
-  askNext(asker, mirror);
-  return mirror.phase === 'failed' ? 'unavailable' : 'loading';
+  const shadow = newShadow(partition, from, isLostHere);
+  asker.shadows.byPartition.set(partition, [...known, shadow]);
+  askNext(asker, shadow);
+  return shadow.phase === 'failed' ? 'unavailable' : 'loading';
 }
 
 /**
- * Whether this mirror shows that loading another one for the cursor is useless. Either no node had the history for this cursor or
+ * Whether this shadow shows that loading another one for the cursor is useless. Either no node had the history for this cursor or
  * a later one, or this node loaded it for the same cursor and had to drop it.
  */
-function provesLoss({ phase, from }: Mirror, cursor: WatchCursor): boolean {
+function provesLoss({ phase, from }: Shadow, cursor: WatchCursor): boolean {
   if (from === undefined || phase === 'loading') return false;
   const order = compareTimestamps(cursor.timestamp, from.timestamp);
   return phase === 'failed'
@@ -103,7 +103,7 @@ function provesLoss({ phase, from }: Mirror, cursor: WatchCursor): boolean {
     : order === 0 && cursor.index === from.index;
 }
 
-function newMirror(partition: number, from: WatchCursor | undefined, isLost: boolean): Mirror {
+function newShadow(partition: number, from: WatchCursor | undefined, isLost: boolean): Shadow {
   return {
     partition,
     history: historyFrom(partition, EMPTY_PARTITION),
@@ -122,29 +122,29 @@ function newMirror(partition: number, from: WatchCursor | undefined, isLost: boo
 }
 
 /**
- * Sends the mirror's request to the next node: first the partition's replicas, then the other members, which may still have its
- * history. When all were asked in vain, the mirror has failed, or begins again at the next tick.
+ * Sends the shadow's request to the next node: first the partition's replicas, then the other members, which may still have its
+ * history. When all were asked in vain, the shadow has failed, or begins again at the next tick.
  */
-export function askNext({ mirrors, own, state, layout }: Asker, mirror: Mirror): void {
-  const { partition, tried, host } = mirror;
+export function askNext({ shadows, own, state, layout }: Asker, shadow: Shadow): void {
+  const { partition, tried, host } = shadow;
   const placed = placedNodes(layout, partition);
-  const others = mirror.isLost && placed !== undefined ? [] : nodesOf(state, own);
+  const others = shadow.isLost && placed !== undefined ? [] : nodesOf(state, own);
   const node = [...(host === undefined ? [] : [host]), ...turned(placed ?? [], own.node), ...others].find(
     (one) => one !== own.node && !tried.has(one),
   );
   if (node === undefined) {
-    if (mirror.isLost || isRemoved(layout.map, groupId(partition))) mirror.phase = 'failed';
+    if (shadow.isLost || isRemoved(layout.map, groupId(partition))) shadow.phase = 'failed';
     tried.clear();
     return;
   }
-  const id = `${state.incarnation}/${(mirrors.questions += 1)}`;
-  const after = mirror.standing?.reached ?? mirror.from;
-  const mayWait = mirror.isUpToDate && node === host;
-  mirror.asked = { id, node, ticksLeft: ANSWER_TICKS + (mayWait ? WAIT_TICKS : 0) };
-  mirrors.byQuestion.set(id, mirror);
-  const continues = mirror.standing !== undefined;
+  const id = `${state.incarnation}/${(shadows.questions += 1)}`;
+  const after = shadow.standing?.reached ?? shadow.from;
+  const mayWait = shadow.isUpToDate && node === host;
+  shadow.asked = { id, node, ticksLeft: ANSWER_TICKS + (mayWait ? WAIT_TICKS : 0) };
+  shadows.byQuestion.set(id, shadow);
+  const continues = shadow.standing !== undefined;
   const cluster = clusterOf({ state, own });
-  mirrors.outbox.push({
+  shadows.outbox.push({
     to: node,
     message: { type: 'HistoryAsk', id, cluster, partition, ...(after && { after }), continues, mayWait },
   });
@@ -155,19 +155,19 @@ function turned(nodes: readonly number[], by: number): readonly number[] {
   return nodes.map((_, i) => nodes[(i + by) % nodes.length] as number);
 }
 
-/** Forgets the mirror's open request, so that a later answer to it is ignored. */
-export function endRequest({ byQuestion }: Mirrors, mirror: Mirror): void {
-  if (mirror.asked !== undefined) byQuestion.delete(mirror.asked.id);
-  mirror.asked = undefined;
+/** Forgets the shadow's open request, so that a later answer to it is ignored. */
+export function endRequest({ byQuestion }: Shadows, shadow: Shadow): void {
+  if (shadow.asked !== undefined) byQuestion.delete(shadow.asked.id);
+  shadow.asked = undefined;
 }
 
-export function removeMirror(mirrors: Mirrors, mirror: Mirror): void {
-  endRequest(mirrors, mirror);
-  const rest = mirrors.byPartition.get(mirror.partition)?.filter((other) => other !== mirror) ?? [];
-  if (rest.length > 0) mirrors.byPartition.set(mirror.partition, rest);
-  else mirrors.byPartition.delete(mirror.partition);
+export function removeShadow(shadows: Shadows, shadow: Shadow): void {
+  endRequest(shadows, shadow);
+  const rest = shadows.byPartition.get(shadow.partition)?.filter((other) => other !== shadow) ?? [];
+  if (rest.length > 0) shadows.byPartition.set(shadow.partition, rest);
+  else shadows.byPartition.delete(shadow.partition);
 }
 
-export function allMirrors({ byPartition }: Mirrors): readonly Mirror[] {
+export function allShadows({ byPartition }: Shadows): readonly Shadow[] {
   return [...byPartition.values()].flat();
 }
