@@ -3,8 +3,6 @@
  * cursors, which are its positions in the partitions. Watches and mirrors both read it.
  */
 
-import { setTimeout as delay } from 'node:timers/promises';
-
 import type { WatchCursor } from '../../../core/watches/cursor.js';
 import {
   isTerminal,
@@ -17,6 +15,7 @@ import {
 import { newResumption, receiveFrame } from '../../../core/watches/resume.js';
 import { codeOfRefusal } from '../../adapter/support/refusal.js';
 import { WavetankError, type WavetankErrorCode } from '../../service/client/error.js';
+import { sleepUnlessAborted } from '../../service/client/sleep.js';
 import type { ClientPort } from './port.js';
 import type { WatchPort } from './watch-port.js';
 
@@ -46,8 +45,9 @@ export interface StreamRules {
   readonly firstNode?: number;
 }
 
-/** The pause after each round through all nodes. */
-const PAUSE_MS = 100;
+/** The pause after a round through all nodes doubles from the first to the longest, until a stream works. */
+const FIRST_PAUSE_MS = 100;
+const LONGEST_PAUSE_MS = 500;
 
 /** @throws TypeError for the port of a session. */
 export function watchPortOf({ watches }: ClientPort): WatchPort {
@@ -100,6 +100,7 @@ export function watchStream(port: ClientPort, request: WatchRequest, rules: Stre
 
   async function* follow(): AsyncGenerator<StreamFrame, undefined> {
     let workedAt = performance.now();
+    let pauseMs = FIRST_PAUSE_MS;
     /** Nodes that no longer have the history. */
     const lacking = new Set<number>();
     for (let node = firstNode % breadth; !signal.aborted; node = (node + 1) % breadth) {
@@ -112,6 +113,7 @@ export function watchStream(port: ClientPort, request: WatchRequest, rules: Stre
         throw failure(code === 'unavailable' ? { ...ending, code: 'lagged' } : ending);
       if (hasWorked) {
         workedAt = performance.now();
+        pauseMs = FIRST_PAUSE_MS;
         lacking.clear();
       }
       // Another replica may have more history. When the same node reports this again, all others have been tried.
@@ -120,7 +122,9 @@ export function watchStream(port: ClientPort, request: WatchRequest, rules: Stre
       const withinMs = wasOpened() ? rules.resumeWithinMs : rules.openWithinMs;
       if (performance.now() - workedAt > withinMs) throw failure(ending);
       yield { type: 'Interrupted', ...ending };
-      if (!hasWorked && node === breadth - 1) await delay(PAUSE_MS);
+      if (hasWorked || node !== breadth - 1) continue;
+      await sleepUnlessAborted(pauseMs, signal);
+      pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
     }
     return undefined;
   }

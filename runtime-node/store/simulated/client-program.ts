@@ -7,15 +7,14 @@ import { repeat } from './callers/caller.js';
 import { transact, useRegister, watch } from './callers/keys.js';
 import { useShelves } from './callers/listings.js';
 import { holdAsKnownOwner, holdAsNewOwner, reportHandles } from './callers/locks.js';
-import { changeMirrored, useMirror } from './callers/mirrors.js';
+import { useMirror } from './callers/mirrors.js';
 import { runSeries } from './callers/series.js';
 
 await Promise.all([
   repeat(useRegister, 1_200),
   repeat(transact, 2_500),
   repeat(watch, 200),
-  repeat(changeMirrored, 600),
-  repeat(useMirror, 200),
+  repeat(useMirror, 1_500),
   repeat(useShelves, 700),
   repeat(holdAsNewOwner, 1_000),
   repeat(holdAsKnownOwner, 400),

@@ -1,4 +1,4 @@
-/** A simulated client that changes the keys of a prefix in every way, and mirrors that prefix. */
+/** A simulated client that mirrors a prefix, and changes its keys in every way. It writes in bursts, so that few writes make races. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ShownKey } from '../../../../sim/store/processes/mirror-checks.js';
@@ -16,71 +16,57 @@ const DELETE_PAIR = client.script('delete @left delete @right');
 
 /** The keys that this client has added, and has not begun to remove. Nobody else writes them. */
 const own: string[] = [];
+let mirror: Mirror | undefined;
 
 const pairIn = (bucket: string) => ({ left: `${bucket}/left`, right: `${bucket}/right` });
+const setPair = (bucket: string) => SET_PAIR.run({ ...pairIn(bucket), value: unique() });
 
 const nextChange = inTurn<(bucket: string) => Promise<unknown>>([
-  (bucket) => SET_PAIR.run({ ...pairIn(bucket), value: unique() }),
-  async (bucket) => {
-    const key = `${bucket}/${unique()}`;
-    await client.keys.set(key, 'v');
-    own.push(key);
-    tell({ mirror: 'added', key });
-  },
+  setPair,
   (bucket) => client.keys.set(`${bucket}/lease-${unique()}`, 'v', { expiresMs: LEASE_MS }),
-  (bucket) =>
-    below(2) === 0 ? DELETE_PAIR.run(pairIn(bucket)) : SET_PAIR.run({ ...pairIn(bucket), value: unique() }),
-  async () => {
-    const key = own.length > 1 ? own.shift() : undefined;
-    if (key === undefined) return;
-    tell({ mirror: 'removes', key });
-    await client.keys.delete(key);
-    tell({ mirror: 'removed', key });
-  },
+  setPair,
+  (bucket) => DELETE_PAIR.run(pairIn(bucket)),
+  removeOne,
 ]);
 
-export async function changeMirrored(): Promise<void> {
-  await nextChange()(oneOf(BUCKETS)).catch(unlessExpected);
-}
-
-/** Opens a mirror, and closes it after it has caught up with the store once or several times. */
+/** Makes a burst of changes, and waits until the mirror has them. Half of the bursts get a new mirror, which opens meanwhile. */
 export async function useMirror(): Promise<void> {
-  tell({ mirror: 'opens' });
-  const mirror = await client.keys.mirror(PREFIX, { onChange: report }).catch(unlessExpected);
-  if (mirror === undefined) return;
-  do {
-    await sleep(below(1_000));
-    await catchUp(mirror);
-  } while (below(2) === 0);
-  await mirror.close();
-}
-
-function report(changed: readonly string[], mirror: Mirror): void {
-  const keys = mirror
-    .keys()
-    .map((key): ShownKey => [key, mirror.get(key)?.revision ?? -1, mirror.getText(key) ?? '']);
-  tell({ mirror: 'shows', keys, changed });
-}
-
-/** Waits until the mirror has each key that the store has now, and has dropped each key that the store no longer has. */
-async function catchUp(mirror: Mirror): Promise<void> {
-  const had = mirror.keys().map((key) => ({ key, revision: mirror.get(key)?.revision }));
-  const rows = await readAll().catch(unlessExpected);
-  if (rows === undefined) return;
-  const gone = had.filter(({ key }) => !rows.some((row) => row.key === key));
-  const isBehind = async ({ key, revision }: (typeof rows)[number]): Promise<boolean> => {
-    const shown = mirror.get(key);
-    return shown
-      ? shown.revision < revision
-      : ((await client.keys.exists(key).catch(unlessExpected)) ?? true);
-  };
-  for (const row of rows) while (await isBehind(row)) await sleep(POLL_MS);
-  for (const { key, revision } of gone) while (mirror.get(key)?.revision === revision) await sleep(POLL_MS);
+  const bucket = oneOf(BUCKETS);
+  const changes = [0, 1, 2].map(() => nextChange()(bucket).catch(unlessExpected));
+  if (mirror === undefined || below(2) === 0) {
+    await mirror?.close();
+    if (below(2) === 0) await Promise.race(changes);
+    tell({ mirror: 'opens' });
+    mirror = await client.keys.mirror(PREFIX, { onChange: report }).catch(unlessExpected);
+  }
+  await Promise.all(changes);
+  const last = await addOne(bucket).catch(unlessExpected);
+  if (mirror === undefined || last === undefined) return;
+  while (mirror.get(last) === undefined) await sleep(POLL_MS);
+  for (const key of mirror.keys()) while (key.includes('/lease-') && mirror.get(key)) await sleep(POLL_MS);
   tell({ done: 'mirror' });
 }
 
-async function readAll(): Promise<readonly { readonly key: string; readonly revision: number }[]> {
-  const rows = [];
-  for (const bucket of BUCKETS) for await (const row of client.keys.iterate(bucket)) rows.push(row);
-  return rows;
+async function addOne(bucket: string): Promise<string> {
+  const key = `${bucket}/${unique()}`;
+  tell({ mirror: 'adds', key });
+  await client.keys.set(key, 'v');
+  own.push(key);
+  tell({ mirror: 'added', key });
+  return key;
+}
+
+async function removeOne(): Promise<void> {
+  const key = own.shift();
+  if (key === undefined) return;
+  tell({ mirror: 'removes', key });
+  await client.keys.delete(key);
+  tell({ mirror: 'removed', key });
+}
+
+function report(changed: readonly string[], shown: Mirror): void {
+  const keys = shown
+    .keys()
+    .map((key): ShownKey => [key, shown.get(key)?.revision ?? -1, shown.getText(key) ?? '']);
+  tell({ mirror: 'shows', keys, changed });
 }
