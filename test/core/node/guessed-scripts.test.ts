@@ -15,7 +15,7 @@ const increment = script(`let x = get "${A}" set "${A}" to_int(x) + 1`);
 
 /** A cluster with 10 in each key, and a node that leads neither of the first two partitions. */
 function start(options: Partial<NodeOptions> = {}) {
-  const driver = new Driver(3, options);
+  const driver = new Driver(3, { appendFallbackMs: 0, ...options });
   const { cluster } = driver;
   const node = [1, 2, 3].find((id) => [1, 2].every((group) => cluster.leader(group).id !== id)) as number;
   for (const key of [A, B, C]) driver.plain(node, set(key, '10'));
@@ -28,10 +28,10 @@ function start(options: Partial<NodeOptions> = {}) {
   return { driver, cluster, node, counting, reads: () => reads, values };
 }
 
-/** Writes a key, and keeps that from the replica on one node. */
+/** Writes a key, and keeps that from the replica on one node. No time passes, so the node still guesses. */
 function writeUnseen({ cluster }: Driver, node: number, key: string, text: string): void {
   cluster.ask(cluster.leader(1).id, 1, set(key, text));
-  cluster.pass(120, ({ to }) => to !== node);
+  cluster.settle(({ to }) => to !== node);
 }
 
 describe('a script that reads and writes its keys', () => {
@@ -81,16 +81,39 @@ describe('a script that reads and writes its keys', () => {
     expect([codesOf(answers), values(A)]).toEqual([[SET], ['21']]);
   });
 
-  it('reads first if a partition has not been heard, so that it is aborted and blocks no key', () => {
-    const { driver, cluster, node } = start({ requestTimeoutMs: 500 });
-    const leader = cluster.leader(2).id;
-    const isKept = ({ from, to }: InFlight) => ![from, to].includes(node) || ![from, to].includes(leader);
-    cluster.pass(300, isKept);
+  it.each([
+    ['a while', 300, {}],
+    ['a moment', 40, {}],
+    ['as long as it is quiescent', 0, { quiesceAfterMs: 50 }],
+  ])(
+    'reads first if a partition has not been heard for %s, so that it is aborted and blocks no key',
+    (_, ms, options) => {
+      const { driver, cluster, node } = start({ requestTimeoutMs: 500, ...options });
+      if (ms === 0) cluster.pass(1_000);
+      const leader = cluster.leader(2).id;
+      const isKept = ({ from, to }: InFlight) => ![from, to].includes(node) || ![from, to].includes(leader);
+      cluster.pass(ms, isKept);
+
+      const answers = askTogether(driver, node, [transfer(A, B)]);
+      cluster.pass(600, isKept);
+
+      expect([codesOf(answers), sizesIn(driver, 1)]).toEqual([[ScriptCode.aborted], []]);
+    },
+  );
+
+  it('guesses right after a commit of its node, although the replica has heard no leader', () => {
+    const { driver, cluster, node, counting, reads } = start();
+    const isKept = (one: InFlight) =>
+      counting(one) && (one.to !== node || one.message.type === 'ForwardAnswer');
+    cluster.pass(40, isKept);
+    askTogether(driver, node, [transfer(A, B)]);
+    cluster.settle(isKept);
+    const first = reads();
 
     const answers = askTogether(driver, node, [transfer(A, B)]);
-    cluster.pass(600, isKept);
+    cluster.settle(isKept);
 
-    expect([codesOf(answers), sizesIn(driver, 1)]).toEqual([[ScriptCode.aborted], []]);
+    expect([codesOf(answers), first, reads()]).toEqual([[SET], 2, 2]);
   });
 });
 

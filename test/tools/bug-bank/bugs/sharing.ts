@@ -131,6 +131,16 @@ export const SHARING_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
       edit(GUESSING, 'return leaderHeardAt > since;', 'return true;'),
     ),
     bug(
+      'guess-after-silence',
+      'a script writes on a guess although its partition may have failed a moment ago',
+      edit(GUESSING, 'mayWrite ? hasJustAnswered(turn, own, group) : ', ''),
+    ),
+    bug(
+      'own-commits-uncounted',
+      'a node whose replica is spared reads before every commit',
+      edit(GUESSING, '?? since) > since) return true;', '?? since) > Infinity) return true;'),
+    ),
+    bug(
       'own-writes-forgotten',
       'a script does not see the last write of its own node',
       edit(SESSIONLESS, 'noteWritten(turn, own, views, at);', 'void 0;'),
