@@ -8,11 +8,13 @@ import { transact, useRegister, watch } from './callers/keys.js';
 import { useShelves } from './callers/listings.js';
 import { holdAsKnownOwner, holdAsNewOwner, reportHandles } from './callers/locks.js';
 import { useMirror } from './callers/mirrors.js';
+import { runScripts } from './callers/scripts.js';
 import { runSeries } from './callers/series.js';
 
 await Promise.all([
   repeat(useRegister, 1_200),
   repeat(transact, 2_500),
+  repeat(runScripts, 2_000),
   repeat(watch, 200),
   repeat(useMirror, 1_500),
   repeat(useShelves, 700),

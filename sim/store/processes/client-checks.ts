@@ -58,9 +58,12 @@ export const PACE_MS = 1_000;
 export const LEASE_MS = 1_000;
 /** Each of these must succeed after the faults. */
 const KINDS = ['register', 'transaction', 'lock', 'listing', 'series', 'watch', 'mirror'] as const;
+const GRANT = 'acquisition of the shared lock';
 
 export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
   const open = new Set(clients.flatMap((client) => KINDS.map((kind) => `${kind} of ${client}`)));
+  // The history of a lock that nobody got cannot be judged.
+  open.add(GRANT);
   /** By client and key: the last revision that its present watch has delivered. */
   const seen = new Map<string, Map<string, number>>();
   const values = new Map<string, string>();
@@ -85,6 +88,7 @@ export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
           return `one holder at a time: ${process} has a live handle of ${lock} as ${owner} with token ${token}, after ${last.owner} with token ${last.token}`;
         }
         case 'counts': {
+          open.delete(GRANT);
           if (fact.leftMs === 0)
             return `an acquired lock is live: ${process} has got a handle whose lease is over`;
           // A node may start the lease as soon as the request is sent, or when its wait ends. Check that directly, because a client that counts too
