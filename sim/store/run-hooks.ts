@@ -35,8 +35,11 @@ import { createRangeHooks } from './ranges/run-hooks.js';
 import { describeReplicas, hashFinal, isSettled, type NodeWorld } from './replicas.js';
 import type { KeyValueScenario } from './settings.js';
 import { startSideClients, type SideClients } from './side-clients/side-clients.js';
+import type { CommitStep } from './strike-settings.js';
+import { armStrikes, type AtStep } from './strikes.js';
 import { createThreadHooks } from './threads/run-hooks.js';
 import { clientEnvironmentOf } from './transactions/client-environment.js';
+import { tellingCommitSteps } from './transactions/commit-strikes.js';
 import { leftBehind } from './transactions/left.js';
 import { createTransactionLoad, type TransactionLoad } from './transactions/load.js';
 import { watchLockOwners } from './transactions/lock-owners.js';
@@ -64,6 +67,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   let clients: StartedClients<WorkInput, WorkOutput> | undefined;
   let ownWork: TransactionLoad | undefined;
   let side: SideClients = { history: [], replaced: new Set(), unfinished: 0 };
+  let strikeCommit: AtStep<CommitStep> | undefined;
   const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
   const { minFreeDiskBytes } = nodeOptionsOf(scenario, nodeId(1));
   const space = createSpaceRules(minFreeDiskBytes, threads?.taken);
@@ -105,7 +109,11 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
     forgetting.lose(lost.disk.durable);
     return true;
   };
-  const observer = own === undefined ? members : watchLockOwners(members, owners);
+  const checks = own === undefined ? members : watchLockOwners(members, owners);
+  const observer =
+    settings.commitStrikes === undefined
+      ? checks
+      : tellingCommitSteps(checks, (...step) => strikeCommit?.(...step));
   const withHostParts = (inner: NodeObserver): NodeObserver => {
     const withFeeds = watchers.around(inner);
     return backups?.around(withFeeds) ?? withFeeds;
@@ -169,7 +177,8 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
         );
       if (settings.bitFlips !== undefined) startBitFlips(opened, scenario, settings.bitFlips);
       ranges.start(opened);
-      side = startSideClients(opened, scenario, context);
+      strikeCommit = armStrikes(opened, settings.commitStrikes ?? [], context);
+      side = startSideClients(opened, scenario, context, ranges.rules.copying);
     },
     unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0) + side.unfinished,
     settled: (healed) => threads?.unsettled(healed) === undefined && isLevel(healed),

@@ -20,6 +20,7 @@ import { MESSAGE_TYPES } from './message-types.js';
 import { migrateStoreScenario } from './migrations/scenario.js';
 import { nodeOptionsOf } from './node-options.js';
 import { RANGES_SHAPE } from './ranges/settings.js';
+import { COMMIT_STEPS, strikesShape } from './strike-settings.js';
 import {
   ALL_SERVICE_KINDS,
   ALL_TRANSACTION_KINDS,
@@ -138,6 +139,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'truth',
     about: 'Checkpoints and separated values go to a second lane of the disk, as on a server.',
   },
+  commitStrikes: strikesShape('a shared commit', COMMIT_STEPS),
   ranges: RANGES_SHAPE,
   threads: THREADS_SHAPE,
   entities: {
@@ -201,6 +203,7 @@ export const keyValueRules: SystemRules = {
       'months',
       'savesTurns',
       'usesBackgroundLane',
+      'commitStrikes',
       'ranges',
       'threads',
       'entities',

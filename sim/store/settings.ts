@@ -7,6 +7,7 @@ import type { FullTuning } from '../../core/settings/tuning.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { LimitName } from './limits/tiny-values.js';
 import type { RangeSettings } from './ranges/settings.js';
+import type { CommitStep, Strike } from './strike-settings.js';
 import type { ThreadSettings } from './threads/settings.js';
 
 /** @opaque */
@@ -35,6 +36,8 @@ export interface KeyValueSettings {
   readonly policies?: boolean;
   /** Bits flip in old data, and the nodes must repair it; absent for none. */
   readonly bitFlips?: readonly BitFlip[];
+  /** The faults that wait for a step of a shared commit; absent for none. */
+  readonly commitStrikes?: readonly Strike<CommitStep>[];
   /** An operator changes ranges and replicas; absent for none. */
   readonly ranges?: RangeSettings;
   /**
@@ -126,6 +129,7 @@ export const SIDE_CLIENT_NAMES = [
   'listings',
   'bursts',
   'waiters',
+  'splits',
 ] as const;
 export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 

@@ -23,6 +23,7 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
     services = 0,
     node,
     sideClients = [],
+    commitStrikes = [],
   } = settings;
   const { threads, ...oneThread } = settings;
   const { upgrade, ...finalized } = settings;
@@ -39,6 +40,7 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
     ...(settings.entities === true ? [change({ entities: false })] : []),
     ...(upgrade === undefined ? [] : [{ ...scenario, settings: finalized }]),
     ...sideClients.map((_, i) => change({ sideClients: sideClients.toSpliced(i, 1) })),
+    ...commitStrikes.map((_, i) => change({ commitStrikes: commitStrikes.toSpliced(i, 1) })),
     ...fewerFlips(settings).map(change),
     ...plainerRanges(settings).map(change),
     ...(partitions > 1 ? [onePartition(scenario)] : []),

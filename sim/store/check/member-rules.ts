@@ -7,6 +7,7 @@ import type { TransactionOperation } from '../../../core/operations/transaction-
 import { PropertyBroken } from '../../world/state.js';
 import type { Reference } from './reference.js';
 import { textOf } from './reference/members.js';
+import { liesIn } from './reference/ownership.js';
 import type { Effect } from './reference/state.js';
 import { latest } from './reference/timeline.js';
 import type { MemberFact } from './reference/transaction-facts.js';
@@ -46,9 +47,11 @@ export function createMemberRules(reach: (feature: string) => void): MemberRules
       broken('members are whole', name, `it has read what it does not write in group ${reference.group}`);
     checkLocks(reference, term, name, member);
     if (session !== undefined) reach('a session was a member of a shared commit');
+    if (member.lockTerm !== undefined) reach('a member had locks');
     if (refusal === undefined) return;
     reach('a member was refused');
     reach(`a member was refused: ${refusal}`);
+    if (refusal === 'rangeQuiesced') reach('a member met the move of its range');
   };
 
   return {
@@ -70,6 +73,16 @@ export function createMemberRules(reach: (feature: string) => void): MemberRules
       }
     },
   };
+}
+
+/** Whether the entry at this index has frozen a range in which a member has a write intent. */
+export function hasMemberInMove({ stages, transactions }: Reference, index: number): boolean {
+  const stage = stages.at(-1);
+  if (stage?.index !== index) return false;
+  return [...transactions.intents.keys()].some((key) => {
+    const holder = liesIn(stage.span, key) ? latest(transactions.intents, key) : undefined;
+    return typeof holder === 'string' && latest(transactions.records, holder)?.shared !== undefined;
+  });
 }
 
 /** Locks are lost with their leader, and when a range of keys leaves the partition. */

@@ -6,12 +6,20 @@
 import { META_GROUP } from '../../../core/placement/roster.js';
 import type { Operation } from '../../../core/operations/command.js';
 import { MAP_HEAD_KEY, type MovePhase } from '../../../core/operations/range-command.js';
+import type { RangeMove } from '../../../core/placement/map-records.js';
 import type { RunContext } from '../../system/system.js';
 import { checkMap, readMap, type KnownMap } from './map-rules.js';
 import type { Cluster, Reference } from './reference.js';
 import { latest } from './reference/timeline.js';
 
+/** A move whose target does not serve its keys yet. */
+export interface Copying extends Pick<RangeMove, 'span'> {
+  /** The phases that its source and its target have entered. */
+  readonly phases: readonly MovePhase[];
+}
+
 export interface RangeRules {
+  readonly copying: () => Copying | undefined;
   readonly cluster: Cluster;
   /** The key spaces that were ever registered. */
   readonly spaces: ReadonlySet<string>;
@@ -95,6 +103,14 @@ export function createRangeRules(
     spaces,
     map: () => map,
     versions,
+    copying() {
+      const { move } = map.head;
+      if (move?.phase !== 'copying') return undefined;
+      const phases = [move.source, move.target].flatMap(
+        (group) => cluster.references[group]?.stages.filter((stage) => stage.move === move.number) ?? [],
+      );
+      return { span: move.span, phases: phases.map(({ phase }) => phase) };
+    },
     replicaStep,
     serving: () =>
       cluster.references.flatMap((_, group) =>

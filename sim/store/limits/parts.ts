@@ -8,7 +8,7 @@ import { sizesOf } from '../../faults/storm.js';
 import { takeTurns } from '../../faults/turns.js';
 import type { Fault } from '../../scenario/fault.js';
 import type { KeyValueScenario, NodeSettings, SideClientName } from '../settings.js';
-import { addEntities, addSideClients } from '../side-clients/scenarios.js';
+import { addEntities, addSideClients, withBursts } from '../side-clients/scenarios.js';
 import { makeTiny } from './tiny-limits.js';
 import type { LimitName } from './tiny-values.js';
 
@@ -301,7 +301,7 @@ export type BaseOf = (base: Base, seed: number, paces: number) => KeyValueScenar
 
 export function reachLimits(seed: number, baseOf: BaseOf): KeyValueScenario {
   const part = partOfSeed(seed);
-  return makeTiny(busyIn(part, seed, baseOf), halfOf(part.limits, seed));
+  return makeTiny(withBursts(busyIn(part, seed, baseOf)), halfOf(part.limits, seed));
 }
 
 export function halfOf(limits: readonly LimitName[], seed: number): readonly LimitName[] {

@@ -11,8 +11,9 @@ import { lastingScenario } from '../lasting-faults.js';
 import { withTinyLimits } from '../limits/tiny-limits.js';
 import { withSomeMessageFaults } from '../message-faults.js';
 import { withPendingUpgrade } from '../pending-upgrade.js';
-import { hostingEntities, withSideClients } from '../side-clients/scenarios.js';
+import { hostingEntities, withSideClients, withSplits } from '../side-clients/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
+import { withCommitStrikes } from '../transactions/commit-strikes.js';
 import { withCutPromotion } from './cut-promotion.js';
 import { profileNames, profileScenario, withOptions, type ProfileName } from './services.js';
 import { pacesOfSeed } from '../run-length.js';
@@ -87,12 +88,17 @@ function withFullHeaps(scenario: KeyValueScenario): KeyValueScenario {
   return { ...scenario, settings: { ...settings, fillsHeaps: true } };
 }
 
+function disturbBursts(scenario: KeyValueScenario): KeyValueScenario {
+  return withCommitStrikes(withSplits(scenario));
+}
+
 /** The scenario of a seed in the default sweep. */
 export function sweepScenario(seed: number): KeyValueScenario {
   const profile = profileOfSeed(seed);
   if (profile === 'lasting') return lastingScenario(seed, blockOf(seed));
   // These profiles choose their own length and options.
-  if (profile === 'limits' || profile === 'commit-recovery') return profileScenario(profile, seed);
+  if (profile === 'limits' || profile === 'commit-recovery')
+    return disturbBursts(profileScenario(profile, seed));
   const drawn = profileScenario(profile, seed, pacesOfSeed(seed));
   const cutsPromotion =
     profile === 'membership' && sizesOf(seed)('with a cut promotion', [true, true, true, false]);
@@ -106,6 +112,6 @@ export function sweepScenario(seed: number): KeyValueScenario {
   const varied = withTinyLimits(
     withSideClients(withFullHeaps(withConditions(withPendingUpgrade(hostingEntities(threaded))))),
   );
-  // The steps of a cut promotion need their messages.
-  return cutsPromotion ? varied : withSomeMessageFaults(varied);
+  // The steps of a cut promotion need their messages and their nodes.
+  return cutsPromotion ? varied : disturbBursts(withSomeMessageFaults(varied));
 }

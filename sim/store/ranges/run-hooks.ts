@@ -14,9 +14,10 @@ import { ownsAt } from '../check/reference/ownership.js';
 import { newestRoster, unsettled } from '../members.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';
+import { armStrikes, type AtStep } from '../strikes.js';
 import { startOperator } from './operator.js';
 import { checkNoRemains, misplaced, rosterOfGroup } from './placed.js';
-import { armMoveFaults } from './step-faults.js';
+import type { StepName } from './settings.js';
 
 export interface RangeHooks {
   readonly rules: RangeRules;
@@ -38,7 +39,7 @@ export function createRangeHooks(
   const { partitions, ranges } = settings;
   const founding = foundingRoster({ voters: Array.from({ length: founders }, (_, i) => nodeId(i + 1)) });
   let actor = 0 as NodeId;
-  let inject: ReturnType<typeof armMoveFaults> | undefined;
+  let inject: AtStep<StepName> | undefined;
   const rules = createRangeRules(createCluster(partitions, references), context, (name, step) =>
     inject?.(actor, name, step),
   );
@@ -66,7 +67,7 @@ export function createRangeHooks(
           },
     start(world) {
       if (ranges === undefined) return;
-      inject = armMoveFaults(world, ranges.strikes, context);
+      inject = armStrikes(world, ranges.strikes, context);
       startOperator(world, ranges.commands, rules, context);
     },
     unsettled(nodes, healed) {
@@ -83,7 +84,7 @@ export function createRangeHooks(
       );
     },
     checkPurged(nodes) {
-      if (ranges === undefined || rules.map().head.move !== undefined) return;
+      if ((ranges === undefined && rules.spaces.size === 0) || rules.map().head.move !== undefined) return;
       checkNoRemains(nodes);
       for (const { id, state } of nodes) {
         if (state === undefined) continue;

@@ -12,7 +12,8 @@ import { drawBetween, drawOne, streamOf } from '../../world/chance.js';
 import { defaultOrOff, hostFeaturesOf } from '../features.js';
 import { destroys } from '../run-length.js';
 import { swapsDisks } from '../storm.js';
-import type { OperatorCommand, StepName, MoveFault } from './settings.js';
+import type { Strike } from '../strike-settings.js';
+import type { OperatorCommand, StepName } from './settings.js';
 import { BUCKET_KEYS, plainKey } from './keys.js';
 
 const CALM_AT_MS = 9_000;
@@ -146,7 +147,7 @@ export function drawRangeCommands(
 function drawMoveFaults(
   { seed, settings }: KeyValueScenario,
   steps: readonly StepName[],
-): readonly MoveFault[] {
+): readonly Strike<StepName>[] {
   const stream = streamOf(seed, 'fault', 'strikes between steps');
   return upTo(drawBetween(stream, 1, 4, 0), (i) => ({
     atMs: drawBetween(stream, 0, CALM_AT_MS - 2_000, i, 1),

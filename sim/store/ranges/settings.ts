@@ -3,11 +3,12 @@
 import { RANGE_STEPS, REPLICA_STEPS } from '../check/range-rules.js';
 import { count, milliseconds } from '../../scenario/fault-shapes.js';
 import type { RecordShape, Shape } from '../../scenario/shape.js';
+import { strikesShape, type Strike } from '../strike-settings.js';
 
 export interface RangeSettings {
   /** The operator's commands in time order. None is given after the faults have ended. */
   readonly commands: readonly OperatorCommand[];
-  readonly strikes: readonly MoveFault[];
+  readonly strikes: readonly Strike<StepName>[];
 }
 
 export type OperatorCommand = { readonly atMs: number } & (
@@ -24,19 +25,6 @@ export type OperatorCommand = { readonly atMs: number } & (
 
 export const STEPS = [...RANGE_STEPS, ...REPLICA_STEPS] as const;
 export type StepName = (typeof STEPS)[number];
-
-export const VICTIMS = ['actor', 'driver', 'all'] as const;
-
-/** A fault that waits for a step of a move. */
-export interface MoveFault {
-  /** The earliest time of the fault. It is injected at the first step of the kind `after` from this time on. */
-  readonly atMs: number;
-  readonly after: StepName;
-  readonly how: 'crash' | 'pause';
-  /** The node that did the step, the leader of the meta partition, or every node. */
-  readonly victim: (typeof VICTIMS)[number];
-  readonly downMs: number;
-}
 
 const atMs = milliseconds('When the operator first asks, in milliseconds of virtual time.');
 const keySpace: Shape = { type: 'text', about: 'The text before the last "/" of its keys.' };
@@ -65,18 +53,6 @@ const COMMANDS: Readonly<Record<OperatorCommand['type'], RecordShape>> = {
   MoveReplica: command('MoveReplica', 'A replica moves to another node.', { pick }),
 };
 
-const MOVE_FAULT: Readonly<Record<keyof MoveFault, Shape>> = {
-  atMs: milliseconds('It is injected at the first such step from this time on.'),
-  after: { type: 'choice', about: 'A step of a split, a merge or the move of a replica.', of: STEPS },
-  how: { type: 'choice', about: 'What happens to the victim.', of: ['crash', 'pause'] },
-  victim: {
-    type: 'choice',
-    about: 'The node that did the step, the leader of the meta partition, or every node.',
-    of: VICTIMS,
-  },
-  downMs: milliseconds('How long the victim stays away.'),
-};
-
 export const RANGES_SHAPE: Shape = {
   type: 'record',
   about: 'An operator changes ranges and replicas, and clients use key spaces with more keys. Needs meta.',
@@ -86,10 +62,6 @@ export const RANGES_SHAPE: Shape = {
       about: 'What the operator asks for.',
       of: { type: 'tagged', about: 'A command.', by: 'type', of: COMMANDS },
     },
-    strikes: {
-      type: 'list',
-      about: 'Faults between two steps of a move.',
-      of: { type: 'record', about: 'A fault that waits for a step.', fields: MOVE_FAULT },
-    },
+    strikes: strikesShape('a split, a merge or the move of a replica', STEPS),
   },
 };

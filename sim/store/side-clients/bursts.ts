@@ -5,7 +5,9 @@
  */
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import type { MovePhase } from '../../../core/operations/range-command.js';
 import { PropertyBroken } from '../../world/state.js';
+import type { Copying } from '../check/range-rules.js';
 import type { KeyWrite } from '../client-history/history.js';
 import { toText } from '../text.js';
 import { readKeys, transactInScript, transactInSession, type Bucket } from './recorded-calls.js';
@@ -16,8 +18,11 @@ const KEYS = 12;
 /** The first keys of each bucket are hot. */
 const HOT_KEYS = 1;
 const TRANSACTIONS_PER_ROUND = 2;
+/** In election timeouts: how long the workers wait for a step of a move. */
+const MOVE_PATIENCE = 4;
+const LOOK_EVERY_MS = 2;
 
-/** An operator divides this bucket in scenarios with ranges. */
+/** The side client `splits` divides this bucket. */
 export const BURST_BUCKET: Bucket = {
   name: 'wave-0',
   keys: Array.from({ length: KEYS }, (_, number) => keyOf(0, number)).sort((a, b) => (a < b ? -1 : 1)),
@@ -63,10 +68,20 @@ function appendsTo(keys: readonly string[], { name }: RoundContext): readonly Ke
   return keys.map((key) => ({ key, element: name }));
 }
 
-/** Waits for the next moment at which all workers commit. */
-function* gather({ settings, nowMs }: RoundContext): Round {
-  const periodMs = settings.node.electionTimeoutMs >>> 1;
-  yield { pauseMs: periodMs - (Math.floor(nowMs()) % periodMs) };
+/** Waits for the next moment at which all workers commit. If their keys are about to move, that is a step of the move. */
+function* gather({ settings, nowMs, copying, oneOf }: RoundContext): Round {
+  const untilNext = (periodMs: number): { readonly pauseMs: number } => ({
+    pauseMs: periodMs - (Math.floor(nowMs()) % periodMs),
+  });
+  yield untilNext(settings.node.electionTimeoutMs >>> 1);
+  const endMs = nowMs() + MOVE_PATIENCE * settings.node.electionTimeoutMs;
+  // A commit that begins with the copying meets the freezing of the range.
+  const phase = oneOf(['receiving', 'receiving', 'receiving', 'frozen'] as const);
+  while (nowMs() < endMs && isBefore(phase, copying())) yield untilNext(LOOK_EVERY_MS);
+}
+
+function isBefore(phase: MovePhase, move: Copying | undefined): boolean {
+  return move?.span.keySpace === BURST_BUCKET.name && !move.phases.includes(phase);
 }
 
 function* appendInScript(context: RoundContext): Round {

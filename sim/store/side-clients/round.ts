@@ -7,6 +7,7 @@ import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 import { ScriptCode } from '../../../core/script/effects.js';
 import type { RunAnswer, SessionAnswer, TransactionCall } from '../../../core/transactions/calls.js';
 import { PropertyBroken } from '../../world/state.js';
+import type { Copying } from '../check/range-rules.js';
 import type { ClientOperation } from '../client-history/history.js';
 import type { KeyValueSettings } from '../settings.js';
 import { toBytes } from '../text.js';
@@ -24,10 +25,14 @@ export interface RoundContext {
   readonly name: string;
   /** Which round of its worker this is, from 1. */
   readonly number: number;
+  /** Whether it is one of the rounds after the faults. */
+  readonly isCalm: boolean;
   readonly below: (bound: number) => number;
   readonly oneOf: <T>(choices: readonly T[]) => T;
   /** The states of the nodes that are up. */
   readonly states: () => readonly NodeState[];
+  /** The move of a range that is under way. */
+  readonly copying: () => Copying | undefined;
   readonly reach: (feature: string) => void;
   /** The true time. */
   readonly nowMs: () => number;

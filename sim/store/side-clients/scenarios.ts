@@ -12,7 +12,6 @@ import {
   type SideClientName,
 } from '../settings.js';
 import { BULK_KEYS, BULK_SPACE, bulkKey } from './buckets.js';
-import { BURST_BUCKET } from './bursts.js';
 import { DIVIDED_BUCKET } from './observers.js';
 import type { Bucket } from './recorded-calls.js';
 import { SIDE_CLIENTS } from './side-clients.js';
@@ -30,20 +29,35 @@ export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
   const mayHaveDiaries = settings.threads === undefined && settings.entities !== true;
   const isChosen = (name: SideClientName): boolean =>
     name !== 'bursts' &&
+    name !== 'splits' &&
     (name !== 'diaries' || mayHaveDiaries) &&
     drawBelow(streamOf(seed, 'size', `side client ${name}`), oneIn, 0) === 0;
-  // Only observers can tell whether a read lacks a commit of several partitions. Only in bursts do many transactions share one.
-  const isNeeded = (name: SideClientName): boolean =>
-    settings.partitions > 1 && (name === 'observers' || (name === 'bursts' && needsBursts(settings)));
-  return addSideClients(
-    scenario,
-    SIDE_CLIENT_NAMES.filter((name) => isNeeded(name) || isChosen(name)),
+  // Only observers can tell whether a read lacks a commit of several partitions.
+  const isNeeded = (name: SideClientName): boolean => settings.partitions > 1 && name === 'observers';
+  return withBursts(
+    addSideClients(
+      scenario,
+      SIDE_CLIENT_NAMES.filter((name) => isNeeded(name) || isChosen(name)),
+    ),
   );
 }
 
-/** Bursts take much time, so only the scenarios that are about transactions or key ranges get them, if their nodes can share commits. */
-function needsBursts({ transactions, ranges, node }: KeyValueSettings): boolean {
-  return (transactions ?? ranges) !== undefined && node.oneRoundCommits === 1 && node.maxJoinedWrites > 1;
+/** Only in bursts do many transactions share a commit. They take much time, so only scenarios with transactions get them. */
+export function withBursts(scenario: KeyValueScenario): KeyValueScenario {
+  const { transactions, partitions, node, sideClients = [] } = scenario.settings;
+  const mayShare = partitions > 1 && node.oneRoundCommits === 1 && node.maxJoinedWrites > 1;
+  const isNeeded = transactions !== undefined && mayShare && !sideClients.includes('bursts');
+  return isNeeded ? addSideClients(scenario, ['bursts']) : scenario;
+}
+
+/**
+ * Lets an operator split a range under the bursts of a scenario. Backups must know of ranges beforehand, and a cluster that may lose
+ * its data need not finish a split.
+ */
+export function withSplits(scenario: KeyValueScenario): KeyValueScenario {
+  const { node, sideClients = [], backups, ranges } = scenario.settings;
+  const maySplit = node.meta && scenario.expect === 'service' && (backups !== true || ranges !== undefined);
+  return maySplit && sideClients.includes('bursts') ? addSideClients(scenario, ['splits']) : scenario;
 }
 
 /** Most storms draw one of these limits so small that it would refuse a burst. */
@@ -134,7 +148,6 @@ function roomFor(node: NodeSettings): Partial<NodeSettings> {
 const DIVIDED: Readonly<Partial<Record<SideClientName, Bucket>>> = {
   buckets: { name: BULK_SPACE, keys: Array.from({ length: BULK_KEYS }, (_, number) => bulkKey(number)) },
   observers: DIVIDED_BUCKET,
-  bursts: BURST_BUCKET,
 };
 
 function withSplitBucket(
@@ -147,7 +160,7 @@ function withSplitBucket(
   const stream = streamOf(
     seed,
     'fault',
-    `splits of the ${client === 'buckets' ? 'bulky' : client === 'observers' ? 'observed' : client} bucket`,
+    `splits of the ${client === 'buckets' ? 'bulky' : 'observed'} bucket`,
   );
   const splits = [1, 2].map((nth): OperatorCommand => ({
     type: 'SplitRange',

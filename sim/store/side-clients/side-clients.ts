@@ -26,6 +26,7 @@ import { namesakes } from './namesakes.js';
 import { observers } from './observers.js';
 import { pairs } from './pairs.js';
 import type { Round, RoundContext, SideClient } from './round.js';
+import { splits } from './splits.js';
 import { statements } from './statements.js';
 import { waiters } from './waiters.js';
 
@@ -46,6 +47,7 @@ export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   listings,
   bursts,
   waiters,
+  splits,
 };
 
 const US_PER_MS = 1_000;
@@ -68,6 +70,7 @@ export function startSideClients(
   world: NodeWorld,
   scenario: KeyValueScenario,
   context: RunContext,
+  copying: RoundContext['copying'],
 ): SideClients {
   const all: SideClients = { history: [], replaced: new Set(), unfinished: 0 };
   for (const name of scenario.settings.sideClients ?? []) {
@@ -78,7 +81,7 @@ export function startSideClients(
           world,
           scenario,
           context,
-          { client, name: label, isCalm, isStray: worker <= (client.strays ?? 0) },
+          { client, name: label, isCalm, copying, isStray: worker <= (client.strays ?? 0) },
           all,
         );
       start(`${name} ${worker}`, false);
@@ -91,7 +94,7 @@ export function startSideClients(
   return all;
 }
 
-interface Worker {
+interface Worker extends Pick<RoundContext, 'copying'> {
   readonly client: SideClient;
   readonly name: string;
   /** Whether it works after the faults, and not while they last. */
@@ -104,7 +107,7 @@ function startWorker(
   world: NodeWorld,
   scenario: KeyValueScenario,
   context: RunContext,
-  { client, name, isCalm, isStray }: Worker,
+  { client, name, isCalm, isStray, copying }: Worker,
   all: SideClients,
 ): void {
   const { seed, settings } = scenario;
@@ -154,7 +157,20 @@ function startWorker(
     const own = `${name.replaceAll(' ', '-')}.${number}`;
     later(client.isInBursts ? burst * pauseUs - world.nowUs : 1 + below(pauseUs), () =>
       goOn(
-        client.round({ settings, name: own, number, below, oneOf, states, reach, nowMs, history, replaced }),
+        client.round({
+          settings,
+          name: own,
+          number,
+          isCalm,
+          below,
+          oneOf,
+          states,
+          copying,
+          reach,
+          nowMs,
+          history,
+          replaced,
+        }),
       ),
     );
   }

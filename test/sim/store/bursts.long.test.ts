@@ -5,6 +5,7 @@ import type { RunAnswer } from '../../../core/transactions/calls.js';
 import type { ChangeNotice, KeyChange } from '../../../core/watches/change.js';
 import { run, type KeyValueScenario } from '../../../sim/index.js';
 import { addSideClients } from '../../../sim/store/side-clients/scenarios.js';
+import { COMMIT_STEPS } from '../../../sim/store/strike-settings.js';
 import { ONE_ROUND } from '../../../sim/store/transactions/one-round.js';
 import { changeEffects, judgeFault, SHORT, type Fault } from './check/support/faulty.js';
 
@@ -38,6 +39,27 @@ describe('bursts of transactions', () => {
         'a script waited for a key',
         'a script was told its revision',
       ]),
+    );
+  });
+
+  it.each(COMMIT_STEPS)('survive the crash of a coordinator whose shared commit has %s', (after) => {
+    const commitStrikes = [{ atMs: 0, after, how: 'crash', victim: 'actor', downMs: 50 }] as const;
+    const calm = { ...BURSTS.calm, atMs: 10 * BURSTS.settings.node.electionTimeoutMs };
+
+    const { failure, reached } = run({ ...BURSTS, calm, settings: { ...BURSTS.settings, commitStrikes } });
+
+    expect([failure, reached[`crash after: shared commit ${after}`]]).toEqual([undefined, 1]);
+  });
+
+  it('commit while their range is split', () => {
+    const node = { ...BURSTS.settings.node, meta: true };
+    const scenario = addSideClients({ ...BURSTS, settings: { ...BURSTS.settings, node } }, ['splits']);
+
+    const { failure, reached } = run(scenario);
+
+    expect(failure).toBeUndefined();
+    expect(Object.keys(reached)).toEqual(
+      expect.arrayContaining(['split cut over', 'a member met the move of its range']),
     );
   });
 

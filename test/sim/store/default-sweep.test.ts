@@ -48,12 +48,23 @@ describe('the default sweep', () => {
 
   it.each<[string, (settings: KeyValueScenario['settings']) => unknown]>([
     ['an entity was erased', ({ sideClients }) => sideClients?.includes('diaries')],
+    ['a shared commit lost its coordinator', ({ commitStrikes }) => commitStrikes],
+    ['a member met the move of its range', ({ sideClients }) => sideClients?.includes('splits')],
     ['an upgrade was finalized', ({ upgrade }) => upgrade],
     ['new data refused for want of disk space', ({ fillsHeaps }) => fillsHeaps],
   ])('reaches "%s" with the seeds that aim at it', (goal, aims) => {
     const aimed = FIRST.filter(({ settings }) => aims(settings)).sort((a, b) => a.nodes - b.nodes);
 
     expect(aimed.some((each) => goal in run(each).reached)).toBe(true);
+  });
+
+  it.each<[string, (settings: KeyValueScenario['settings']) => unknown]>([
+    ['faults in their commits', ({ commitStrikes }) => commitStrikes],
+    ['splits', ({ sideClients }) => sideClients?.includes('splits')],
+  ])('has bursts with %s in most seeds with transactions', (_, has) => {
+    const all = FIRST.filter(({ settings }) => settings.transactions);
+
+    expect(all.filter(({ settings }) => has(settings)).length).toBeGreaterThan(all.length / 2);
   });
 
   it('hosts no entities where --threads adds threads', () => {
