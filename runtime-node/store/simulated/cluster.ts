@@ -2,6 +2,8 @@
 
 import { extname, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { describeAnswer } from '../../../sim/store/processes/answer-words.js';
+import { describeCall } from '../../../sim/store/processes/call-words.js';
 import { monitorNodes } from '../../../sim/store/processes/node-monitor.js';
 import { codeAt, type Code } from '../../tester/programs/loader/code.js';
 import { programOf, type Program, type ProgramOptions } from '../../tester/programs/program.js';
@@ -13,6 +15,7 @@ const ROOT = join(HERE, '../../../..');
 const FILES = { '/proc/self/limits': 'Max open files 65536 65536 files\n' };
 
 const NODE = ownCode('node-program');
+const API = { port: 2070, call: describeCall, answer: describeAnswer };
 
 /**
  * Real Wavetank nodes on the hosts `node1`, `node2` and so on, to be spread into `processes`. Programs reach them with `wavetank/client`
@@ -36,7 +39,9 @@ export function nodePrograms(
     throw new TypeError(
       `the size of a cluster is ${size}, but must be a whole number from 1 to ${MAX_NODES}`,
     );
-  const node = programOf(NODE, { files: FILES }, { monitor: monitorNodes, isUnderTest }).with(options);
+  const node = programOf(NODE, { files: FILES }, { monitor: monitorNodes, api: API, isUnderTest }).with(
+    options,
+  );
   return Object.fromEntries(
     Array.from({ length: size }, (_, place) => [
       `node${place + 1}`,

@@ -145,6 +145,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
         : undefined;
     }),
     serviceFaults: programs.map(({ service }) => service?.faults),
+    apis: programs.map(({ service }) => service?.api),
     monitors: programs.map(({ service }) => service?.monitor),
     background: programs.flatMap(({ service }, place) =>
       service?.isUnderTest === false || databases[place] !== undefined ? [place + 1] : [],

@@ -17,6 +17,7 @@ import { forwardsOf } from './forwarding.js';
 import { loadingSettings, realPathOf, type ProgramOptions } from './loading-options.js';
 import { isListOf, isRecordOf, type Rules } from './option-rules.js';
 import { projectAt } from './project.js';
+import type { ApiWords } from '../../../sim/tester/processes/api-words.js';
 import { KNOWN_VALUES } from '../../adapter/support/private/known-values.js';
 
 export type { ProgramOptions };
@@ -24,6 +25,8 @@ export type { ProgramOptions };
 /** A built-in program that other programs use. @opaque */
 export interface Service {
   readonly monitor?: Monitor;
+  /** How reports show its calls. @internal */
+  readonly api?: ApiWords;
   /** Set for the stand-in of an outside service. */
   readonly faults?: readonly ServiceFaultKind[];
   /** If false, most faults go to the other hosts. */

@@ -19,6 +19,7 @@ import type { RunFacts } from '../../story/facts.js';
 import { showData } from '../../system/plain-subject.js';
 import { stateBefore, type Timeline } from '../../trace/timeline.js';
 import { framesIn } from '../../world/place.js';
+import { apiAt, type Apis, type ApiWords } from './api-words.js';
 import { inferOrigins } from './attribution.js';
 import { connectionsOf, type RecordedConnection } from './connections.js';
 import { HttpActions } from './http-actions.js';
@@ -44,6 +45,7 @@ export interface StoryPlan {
   readonly names: readonly string[];
   readonly background: readonly number[];
   readonly postgresHosts: readonly number[];
+  readonly apis: Apis;
   readonly clients?: { readonly node: number } | undefined;
 }
 
@@ -81,7 +83,7 @@ export function readActions(plan: StoryPlan, timeline: Timeline, facts: RunFacts
   const speaking = (protocol: Protocol): readonly RecordedConnection[] =>
     told.filter(({ id }) => protocols.get(id) === protocol);
 
-  const http = new HttpActions(run);
+  const http = new HttpActions(run, plan.apis);
   http.readOrders(timeline);
   http.read(speaking('http'));
   const isUnread = ({ type, connection }: Segment, from: number, to: number): boolean =>
@@ -93,9 +95,13 @@ export function readActions(plan: StoryPlan, timeline: Timeline, facts: RunFacts
     moments.some(({ effects }) =>
       effects.some((each) => each.type === 'Send' && (each.messages[0] as Segment).type === 'Datagram'),
     );
+  const apiOf = (id: number): ApiWords | undefined => {
+    const connection = connections.get(id);
+    return connection && apiAt(plan.apis, connection.server, connection.port);
+  };
   const sessions = new Map(speaking('postgres').map((each) => [each.id, new PostgresSession(run, each)]));
   const reader = new NoticeReader(plan, run, http, connections, sessions);
-  reader.read(timeline, facts, hasUnread ? messageSteps(timeline, run.nameOf, isUnread) : new Map());
+  reader.read(timeline, facts, hasUnread ? messageSteps(timeline, run.nameOf, isUnread, apiOf) : new Map());
 
   const actions = [
     ...http.actions,

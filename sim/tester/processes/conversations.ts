@@ -1,6 +1,7 @@
-/** Describes segments in the context of their connection's earlier data, so that the frames of a WebSocket can be read. */
+/** Describes segments in the context of their connection's earlier data, so that WebSocket frames and the calls of a built-in service can be read. */
 
 import { atMost, PIECE } from '../../story/rows.js';
+import { AnswerReader, CallReader, type ApiWords } from './api-words.js';
 import type { Segment } from './protocol.js';
 import { bigEndian, FrameReader, type Frame } from './websocket.js';
 import { contentOf, describeSegment, quote } from './words.js';
@@ -19,18 +20,23 @@ interface Conversation {
   /** The incomplete head of an HTTP response that may switch to WebSocket, as far as it has been seen. */
   head: string;
   readers?: readonly [toServer: FrameReader, toClient: FrameReader];
+  readonly calls?: readonly [toServer: CallReader, toClient: AnswerReader];
 }
 
 /**
  * Creates a function that describes the TCP segments of one run. It keeps state, so its first call for each segment must be made
  * in the order of sending.
+ *
+ * @param apiOf gives the words of a connection to a built-in service.
  */
-export function createSegmentWords(): (segment: Segment, detail?: 'no fates') => string {
+export function createSegmentWords(
+  apiOf: (connection: number) => ApiWords | undefined = () => undefined,
+): (segment: Segment, detail?: 'no fates') => string {
   const conversations = new Map<number, Conversation>();
   const known = new Map<string | undefined, Words>();
   return (segment, detail) => {
     if (segment.type !== 'Data') return describeSegment(segment);
-    const conversation = conversations.get(segment.connection) ?? { head: '' };
+    const conversation = conversations.get(segment.connection) ?? newConversation(apiOf(segment.connection));
     const words = known.get(contentOf(segment)) ??
       follow(conversation, segment) ?? { text: describeSegment(segment) };
     conversations.set(segment.connection, conversation);
@@ -39,8 +45,16 @@ export function createSegmentWords(): (segment: Segment, detail?: 'no fates') =>
   };
 }
 
+function newConversation(api: ApiWords | undefined): Conversation {
+  return { head: '', ...(api && { calls: [new CallReader(api), new AnswerReader(api)] }) };
+}
+
 /** Describes a segment in the context of its connection. Undefined if the segment needs no context. */
 function follow(conversation: Conversation, { data, toClient }: Segment): Words | undefined {
+  if (conversation.calls !== undefined) {
+    const text = conversation.calls[toClient ? 1 : 0].read(data);
+    return text === undefined ? undefined : { text };
+  }
   if (conversation.readers !== undefined) return describeFrames(conversation.readers[toClient ? 1 : 0], data);
   if (!toClient) return undefined;
   const text = conversation.head + data;

@@ -15,6 +15,7 @@ import {
 import type { Action, Request } from './story/actions.js';
 import { shapeOfHost } from '../../story/repeats.js';
 import type { Timeline } from '../../trace/timeline.js';
+import { apiAt, PART_OF_ANSWER, PART_OF_CALL, type Apis, type ApiWords } from './api-words.js';
 import type { RecordedConnection } from './connections.js';
 import type { HostRequest, Origin, Trigger } from './protocol.js';
 import { actionAt, fateOf, IN_STEP, type RecordedRun } from './recorded-run.js';
@@ -36,7 +37,10 @@ export class HttpActions {
   /** For each connection id: the end offset of each HTTP request on it, and the client's request that caused it. */
   readonly #calls = new Map<number, { readonly end: number; cause?: Request | undefined }[]>();
 
-  constructor(readonly run: RecordedRun) {}
+  constructor(
+    readonly run: RecordedRun,
+    readonly apis: Apis,
+  ) {}
 
   requestOf(origin: Origin | undefined, line: number): Request | undefined {
     const { trigger } = origin ?? {};
@@ -149,7 +153,9 @@ export class HttpActions {
 
     const fate = fateOf(run, connection, call);
     const who = order?.request.client ?? client;
-    const whole = messageText(`${call.method} ${call.path}`, call);
+    const api = apiAt(this.apis, connection.server, connection.port);
+    const named = call.isCut ? api && `${PART_OF_CALL} of ${call.path}` : api?.call(call);
+    const whole = named ?? messageText(`${call.method} ${call.path}`, call);
     const text =
       order === undefined ? `sends ${whole} to ${server}` : namesServer ? `${whole} to ${server}` : whole;
     const made = actionAt(run, 'request', line + IN_STEP.output, client, who, text, {
@@ -159,7 +165,7 @@ export class HttpActions {
     const request = Object.assign(order?.action ?? made, {
       entry: { ...made.entry, ...fate.ofRequest },
       title: text,
-      values: [call.method, call.path, call.body],
+      values: [call.method, call.path, named ?? call.body],
       hasBody: call.body !== '',
       cause,
       peer: server,
@@ -171,7 +177,8 @@ export class HttpActions {
     if (answer === undefined) return;
     const got = toClient.arrivedIn(answer.end - 1);
     const sent = toClient.sentIn(answer.end - 1);
-    const words = answerText(answer);
+    const result = api && named !== undefined ? resultText(api, answer) : undefined;
+    const words = result ?? answerText(answer);
     const shapes = [`${answer.status >= 500} ${answer.reason} ${shapeOfHost(connection.server)}`];
     const row =
       got === Infinity
@@ -190,7 +197,7 @@ export class HttpActions {
       ...row,
       entry: { ...row.entry, ...fate.ofAnswer, traits: { shapes, mayBeHeartbeat: got !== Infinity } },
       title: words,
-      values: [String(answer.status), answer.body],
+      values: [String(answer.status), result ?? answer.body],
       message: answer.status >= 500 ? answer.body : undefined,
       cause,
       answers: request,
@@ -202,9 +209,17 @@ export class HttpActions {
   }
 }
 
+function resultText(api: ApiWords, answer: HttpAnswer): string | undefined {
+  const { status, body, isCut } = answer;
+  if (status !== 200 || isCompressed(answer)) return undefined;
+  if (!isCut) return api.answer(body);
+  const lines = api.answer(body.slice(0, body.lastIndexOf('\n') + 1));
+  return lines === undefined ? PART_OF_ANSWER : `${lines} (only a part)`;
+}
+
 function answerText(answer: HttpAnswer): string {
   const { status, reason } = answer;
-  const line = status === 0 ? 'a part of an answer' : `${status} ${status < 300 ? '' : reason}`.trimEnd();
+  const line = status === 0 ? PART_OF_ANSWER : `${status} ${status < 300 ? '' : reason}`.trimEnd();
   return messageText(line, answer, reason);
 }
 

@@ -8,9 +8,12 @@ import { trafficOf } from '../../story/messages.js';
 import { shapeOfHost } from '../../story/repeats.js';
 import { PIECE, type Entry } from '../../story/rows.js';
 import type { Timeline } from '../../trace/timeline.js';
+import { PART_OF_ANSWER, PART_OF_CALL, type ApiWords } from './api-words.js';
 import { createSegmentWords } from './conversations.js';
 import type { Segment } from './protocol.js';
 import { contentOf } from './words.js';
+
+const PIECES: readonly string[] = [PIECE, PART_OF_CALL, PART_OF_ANSWER];
 
 /** One message, as a part of a row. */
 type Part = Pick<Entry, 'parts' | 'traits'>;
@@ -29,10 +32,11 @@ export function messageSteps(
   timeline: Timeline,
   nameOf: (node: number) => string,
   isTold: (segment: Segment, from: number, to: number) => boolean,
+  apiOf: (connection: number) => ApiWords | undefined,
 ): ReadonlyMap<number, MessageStep> {
   const steps = new Map<number, MessageStep>();
   const traffic = trafficOf(timeline);
-  const describe = createSegmentWords();
+  const describe = createSegmentWords(apiOf);
   /** The trace line in which each segment was first sent, and first received. A retransmission finds its key here. */
   const seen = new Map<string, number>();
   function partOf(
@@ -82,7 +86,7 @@ export function messageSteps(
       const fate = traffic.fateOf(sent);
       // Skip an incomplete piece if more is sent to the same host. The row of a later piece shows the whole frame, at both ends.
       if (
-        describe(segment) === PIECE &&
+        PIECES.includes(describe(segment)) &&
         fate === undefined &&
         all[i + 1]?.to === sent.to &&
         isNew('gets', segment)

@@ -9,6 +9,7 @@ import type { AnyMachine } from '../../trace/any-machine.js';
 import type { TurnLine } from '../../trace/record.js';
 import type { TraceSubject } from '../../trace/subject.js';
 import { readActions } from './actions.js';
+import type { Apis } from './api-words.js';
 import { ANSWERS } from './clients.js';
 import { NO_OPEN_TRANSACTION } from './database-checks.js';
 import { earlierKills } from './file-faults.js';
@@ -58,6 +59,7 @@ export interface ProcessPlan extends ProcessStormPlan, ProcessChecks, FailureOpt
   ): HostMachine;
   /** The hosts of Postgres, which report their statements as notices. */
   readonly postgresHosts: readonly number[];
+  readonly apis: Apis;
   /** Called before each run, and not before a replay. */
   readonly prepare: () => void;
   readonly surround: <Result>(run: () => Result) => Result;
@@ -130,7 +132,7 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
     { ...system, machineOf: tellingMachineOf },
     {
       describe: {
-        message: describeSegment,
+        message: (segment) => describeSegment(segment, plan.apis),
         messageType: segmentType,
         request: describeHostRequest,
         draw: ({ name, status }) => ({ role: name, facts: { process: status } }),
@@ -139,7 +141,7 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
       },
     },
   );
-  const { names, background, stopInProgram, databases } = plan;
+  const { names, background, stopInProgram, databases, apis } = plan;
   return {
     ...system,
     subject: {
@@ -177,9 +179,10 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
           .map(describeNotice);
       },
       lossOf: (state, isCutOff) => describeLoss(state as HostState, isCutOff),
-      describeEvent: (event) => describeInput(event as HostInput, names) ?? subject.describeEvent(event),
+      describeEvent: (event) =>
+        describeInput(event as HostInput, names, apis) ?? subject.describeEvent(event),
       describeEffect: (effect) =>
-        describeOutput(effect as HostOutput, names) ?? subject.describeEffect(effect),
+        describeOutput(effect as HostOutput, names, apis) ?? subject.describeEffect(effect),
     },
   };
 }

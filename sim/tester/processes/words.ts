@@ -5,6 +5,7 @@ import { isRedis } from '../protocols/redis-calls.js';
 import type { ServiceFaultKind } from '../../scenario/fault.js';
 import { SERVICE_FAULT_WORDS, describeBreak, describeSessionFault } from '../../scenario/fault-phrases.js';
 import { showData } from '../../system/plain-subject.js';
+import { describeApiData, serverPortOf, type Apis } from './api-words.js';
 import { readableLog } from './log-line.js';
 import { postgresWords } from './postgres-words.js';
 import {
@@ -45,10 +46,14 @@ export function segmentType({ type, data }: Segment): string {
   return data.startsWith('HTTP/1.') ? 'Response' : (requestLineOf(data)?.method ?? type);
 }
 
-export function describeSegment({ type, data, toClient, toPort, fromPort }: Segment): string {
-  const port = toClient ? fromPort : toPort;
+/** @param apis a segment does not name its hosts, so only the port selects among these. */
+export function describeSegment(segment: Segment, apis: Apis = []): string {
+  const { type, data, toClient } = segment;
+  const port = serverPortOf(segment);
   switch (type) {
     case 'Data': {
+      const api = apis.find((each) => each?.port === port);
+      if (api !== undefined) return describeApiData(api, segment) ?? describeData(data);
       const words = port === POSTGRES_PORT ? postgresWords(data, toClient) : undefined;
       return words === undefined ? describeData(data) : quote(words, data.length);
     }
@@ -130,17 +135,17 @@ export function contentOf({ type, connection, toClient, sequence }: Segment): st
 }
 
 /** Describes an input of a host. Undefined if the generic description is good enough. */
-export function describeInput(event: HostInput, names: readonly string[]): string | undefined {
+export function describeInput(event: HostInput, names: readonly string[], apis: Apis): string | undefined {
   if (event.type === 'RequestReceived') return describeHostRequest(event.request);
   return event.type === 'MessageReceived'
-    ? `from ${names[event.from - 1]}: ${describeSegment(event.message)}`
+    ? `from ${names[event.from - 1]}: ${describeSegment(event.message, apis)}`
     : undefined;
 }
 
-export function describeOutput(effect: HostOutput, names: readonly string[]): string | undefined {
+export function describeOutput(effect: HostOutput, names: readonly string[], apis: Apis): string | undefined {
   if (effect.type === 'Persist') return `write ${effect.write} to the disk`;
   return effect.type === 'Send'
-    ? `to ${names[effect.to - 1]}: ${effect.messages.map(describeSegment).join(', ')}`
+    ? `to ${names[effect.to - 1]}: ${effect.messages.map((each) => describeSegment(each, apis)).join(', ')}`
     : undefined;
 }
 

@@ -9,7 +9,14 @@ const NODES = 3;
 it('the clients of the runtime begin at different nodes, and then send their scripts to the same one', async () => {
   const system = runtimeSystem();
   const calm = chooseProfile(system, 'calm').storm(1);
-  const settings = { ...calm.settings, WAVETANK_TUNING: '{}', WAVETANK_OWN_OPTIONS: '{}', LATE_PERCENT: '0' };
+  // No leader moves, so the clients make their choice only once.
+  const tuning = JSON.stringify({ placementIntervalMs: 0 });
+  const settings = {
+    ...calm.settings,
+    WAVETANK_TUNING: tuning,
+    WAVETANK_OWN_OPTIONS: '{}',
+    LATE_PERCENT: '0',
+  };
   const scenario = { ...calm, settings, calm: { ...calm.calm, atMs: 7_000 }, minimumMs: 7_000 };
   /** By client: the node of each of its scripts on shared lists. */
   const asked = new Map<number, number[]>();

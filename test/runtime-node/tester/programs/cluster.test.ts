@@ -46,7 +46,7 @@ long.it(
 
     const story = await check(system, { seeds: 1, profile: 'calm', shrinkRuns: 1 }).catch(String);
 
-    expect(story).toMatch(/user +(gets|sends .* =>) 200/);
+    expect(story).toMatch(/user +(gets|sends .* =>) set, revision 0/);
     expect(story).not.toMatch(/\\x00|begins to sync/);
   },
 );

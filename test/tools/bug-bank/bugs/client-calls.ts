@@ -1,4 +1,4 @@
-/** Mistakes in where the client sends its transactions, and in what their calls share. Each is listed under its test. */
+/** Mistakes in where the client sends its transactions, in what their calls share, and in how reports show calls. Each is listed under its test. */
 
 import { bugsOf, edit, type Bug } from './bug.js';
 
@@ -27,6 +27,13 @@ export const CLIENT_CALLS: Readonly<Record<string, readonly Bug[]>> = {
       'script-node-takes-all',
       'the node for scripts becomes that of all other calls',
       edit(PORT, ' && sharedAt === undefined) preferred', ') preferred'),
+    ),
+  ],
+  'test/runtime-node/store/simulated/call-words.test.ts': [
+    bug(
+      'calls-of-any-host',
+      'a report shows the requests to any host as calls of the store',
+      edit('sim/tester/processes/api-words.ts', 'apis[host - 1]', 'apis.find(Boolean)'),
     ),
   ],
   'test/runtime-node/store/client/sessions.test.ts': [
