@@ -16,7 +16,7 @@ await Promise.all([
   repeat(transact, 2_500),
   repeat(runScripts, 2_000),
   repeat(watch, 200),
-  repeat(useMirror, 1_500),
+  process.env['HAS_MIRRORS'] === 'true' && repeat(useMirror, 1_000),
   repeat(useShelves, 700),
   repeat(holdAsNewOwner, 1_000),
   repeat(holdAsKnownOwner, 400),

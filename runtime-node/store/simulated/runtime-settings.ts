@@ -47,8 +47,8 @@ const OFTEN_TINY: readonly LimitName[] = ['retryWindow', 'listingRows'];
 /** The limits for which the least value would allow none of the clients' usual requests, or would never be reached. */
 const OWN_VALUES: Readonly<Partial<Record<ClientLimitName | LimitName, readonly number[]>>> = {
   listingRows: [2, 3, 5],
-  // Two clients each have a watch and a mirror open.
-  maxConnections: [5, 8],
+  // Two clients each have a watch open, and one of them a mirror.
+  maxConnections: [4, 7],
   watchMaxPerNode: [2, 3],
   maxDataBodyBytes: [100],
   maxKeyBytes: [100],

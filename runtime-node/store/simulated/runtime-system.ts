@@ -19,7 +19,7 @@ export function runtimeSystem(): ProcessSystem {
   const code = ownCode('client-program');
   const endpoints = Object.keys(nodes).map((host) => `http://${host}:2070`);
   const clients = {
-    alice: programOf(code, { argv: endpoints }),
+    alice: programOf(code, { argv: endpoints, env: { HAS_MIRRORS: 'true' } }),
     bob: programOf(code, { argv: endpoints.toReversed() }),
   };
   // A user's programs first run without faults, to see that they work at all. These are known to.

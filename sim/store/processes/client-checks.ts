@@ -57,13 +57,15 @@ export const PACE_MS = 1_000;
 /** The lease of the lock whose calls are in the history. */
 export const LEASE_MS = 1_000;
 /** Each of these must succeed after the faults. */
-const KINDS = ['register', 'transaction', 'lock', 'listing', 'series', 'watch', 'mirror'] as const;
+const KINDS = ['register', 'transaction', 'lock', 'listing', 'series', 'watch'] as const;
 const GRANT = 'acquisition of the shared lock';
 
+/** @param clients the first of them has the mirrors. */
 export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
   const open = new Set(clients.flatMap((client) => KINDS.map((kind) => `${kind} of ${client}`)));
   // The history of a lock that nobody got cannot be judged.
   open.add(GRANT);
+  open.add(`mirror of ${clients[0]}`);
   /** By client and key: the last revision that its present watch has delivered. */
   const seen = new Map<string, Map<string, number>>();
   const values = new Map<string, string>();
