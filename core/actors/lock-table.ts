@@ -96,6 +96,11 @@ export interface Place {
   readonly endsAt: MonotonicMs;
   /** Undefined between two requests of the waiter. Otherwise at least one, the oldest first. */
   readonly requests?: readonly KeptRequest[] | undefined;
+  /**
+   * Only for a waiter for a distributed lock. One that is late with its next request is `away`: it is passed over, but keeps its
+   * position for `AWAY_MS`, and is `back` when it asks again.
+   */
+  readonly presence?: 'here' | 'away' | 'back';
   /** Only for a client that polls for a distributed lock: when it last asked, and whether it had asked before. */
   readonly poll?: { readonly at: MonotonicMs; readonly isRepeated: boolean } | undefined;
 }
@@ -323,7 +328,7 @@ function withFreed(table: LockTable, gone: readonly (HeldLock | Claim)[]): LockT
 export function withPlace(
   table: LockTable,
   place: Place,
-  change: Partial<Pick<Place, 'endsAt' | 'requests' | 'poll'>>,
+  change: Partial<Pick<Place, 'endsAt' | 'requests' | 'presence' | 'poll'>>,
 ): LockTable {
   const changed = { ...place, ...change };
   return {
@@ -401,7 +406,16 @@ export function withoutOver(before: LockTable, now: MonotonicMs): LockTable {
   let table = before;
   for (const one of over) {
     if (one.kind === 'lock') table = withoutLock(table, one);
-    else table = one.requests === undefined ? withoutPlace(table, one) : withoutRequests(table, one, now);
+    else if (one.requests !== undefined) table = withoutRequests(table, one, now);
+    else if ((one.presence ?? 'away') === 'away') table = withoutPlace(table, one);
+    else
+      table = withFreed(
+        withPlace(table, one, { presence: 'away', endsAt: monotonicMs(now + AWAY_MS) }),
+        one.claims,
+      );
   }
   return table;
 }
+
+/** It outlasts a pause of a client, and the delay of its requests under overload. */
+export const AWAY_MS = 10_000;

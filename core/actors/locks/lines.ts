@@ -84,8 +84,8 @@ export function admit(
       ? withNewPlace(turn, table, operation)
       : withRenewedPlace(table, known, turn.now.monotonic);
   let place = mapGet(table.places, name);
-  if (place?.poll !== undefined) {
-    table = withPlace(table, place, { poll: undefined });
+  if (place !== undefined && (place.presence ?? 'away') === 'away') {
+    table = withPlace(table, place, { presence: known === undefined ? 'here' : 'back', poll: undefined });
     place = mapGet(table.places, name);
   }
   const isNext = lock === 'free' && (firstInLine(table, operation) ?? place) === place;
@@ -162,7 +162,7 @@ export function placeName({
 }
 
 function firstInLine(table: LockTable, target: Target): Place | undefined {
-  return firstPlace(table, target, ({ poll }) => poll?.isRepeated !== false);
+  return firstPlace(table, target, ({ poll, presence }) => poll?.isRepeated !== false && presence !== 'away');
 }
 
 function firstPlace(

@@ -40,7 +40,7 @@ export function checkWaiters(before: GroupState | undefined, after: GroupState):
         line.every((place) => isAwake(after, place)),
         `no alarm ends a wait for ${resource}`,
       );
-      const first = line.find(({ poll }) => poll?.isRepeated !== false);
+      const first = line.find(({ poll, presence }) => poll?.isRepeated !== false && presence !== 'away');
       demand(
         first?.requests === undefined || mayBeHeld(after, space, resource),
         `the first waiter for ${resource} waits, but it is free`,
@@ -63,12 +63,12 @@ export function checkWaiters(before: GroupState | undefined, after: GroupState):
       });
       const position = line.findIndex((place) => place.name === name && place.poll === undefined);
       const left = after.locks?.locks?.[space]?.places;
-      // A client that polls may take a lock that lies free.
+      // A client that polls may take a lock that lies free, and a waiter that was away is passed over.
       const overtaken = line
         .slice(0, Math.max(0, position))
         .find(
-          ({ poll, name: other, number }) =>
-            poll === undefined && left !== undefined && mapGet(left, other)?.number === number,
+          ({ presence, name: other, number }) =>
+            presence === 'here' && left !== undefined && mapGet(left, other)?.number === number,
         );
       demand(overtaken === undefined, `the waiter "${name}" has got its lock before "${overtaken?.name}"`);
     }

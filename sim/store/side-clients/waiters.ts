@@ -4,7 +4,7 @@
  */
 
 import { LockCode, type AcquireLockOperation } from '../../../core/operations/lock-command.js';
-import { MAX_WAIT_MS } from '../../../core/operations/transaction-command.js';
+import { LINE_MS, MAX_WAIT_MS } from '../../../core/operations/transaction-command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { PropertyBroken } from '../../world/state.js';
 import { toBytes } from '../text.js';
@@ -40,6 +40,7 @@ function* waitInLine(context: RoundContext): Round {
       return;
     }
     if (polls) yield { pauseMs: below(200) };
+    else if (below(8) === 0) yield { pauseMs: LINE_MS + below(200) };
   }
   if (!polls && below(3) > 0) yield* isGranted(context, { ...acquire, givesUp: true });
 }

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 
+import { AWAY_MS } from '../../../core/actors/lock-table.js';
 import { LockCode, type NodeOptions } from '../../../core/index.js';
 import type { NodeRequest } from '../../../core/messages/admin.js';
 import type { LockOutcome } from '../../../core/operations/lock-command.js';
@@ -82,7 +83,7 @@ describe.each([{}, { ephemeral: true as const }])('waiters for a distributed loc
     expect(wait('a')().code).toBe(locked);
   });
 
-  it('lose their places if they do not ask again', () => {
+  it('are passed over if they do not ask again', () => {
     const { cluster, wait, release } = start();
     wait('a', undefined, { waitMs: 0 });
     cluster.pass(LINE_MS - 100);
@@ -93,6 +94,17 @@ describe.each([{}, { ephemeral: true as const }])('waiters for a distributed loc
     cluster.pass(100);
 
     expect(second().code).toBe(locked);
+  });
+
+  it('keep their places through a pause', () => {
+    const { cluster, wait, release } = start();
+    wait('a', undefined, { waitMs: 0 });
+    cluster.pass(3 * LINE_MS);
+    const [second, first] = [wait('b'), wait('a')];
+
+    release('holder');
+
+    expect([first()?.code, second()?.code]).toEqual([locked, undefined]);
   });
 
   it('never get it after they have given up, also not by a late copy of their request', () => {
@@ -158,7 +170,7 @@ describe.each([{}, { ephemeral: true as const }])('waiters for a distributed loc
     expect(ask(1, call({ type: 'ExtendLock', ...lock('holder'), expiresMs: 1 }))().code).toBe(
       LockCode.extended,
     );
-    cluster.pass(3 * LINE_MS);
+    cluster.pass(3 * LINE_MS + AWAY_MS);
     const { persistent, ephemeral } = groupOf(cluster.leader().state, 1).locks?.locks ?? {};
     expect(persistent ?? ephemeral).toMatchObject({ size: 0, kept: { count: 0, bytes: 0 } });
   });
