@@ -49,9 +49,10 @@ const TIMEOUT_MS = 10_000;
 
 export function clientOver(port: ClientPort, options: CommonOptions): ApplicationClient {
   const { timeoutMs = TIMEOUT_MS, onBackgroundError = () => undefined } = options;
-  const close = (): Promise<void> => port.close();
+  const { locks, endWaits } = createLocks({ port, timeoutMs, onBackgroundError });
+  const close = (): Promise<void> => endWaits()?.then(() => port.close()) ?? port.close();
   return withCheckedOptions({
-    locks: createLocks({ port, timeoutMs, onBackgroundError }),
+    locks,
     keys: createKeys(port, timeoutMs, onBackgroundError),
     sequences: createSequences(port, timeoutMs),
     holds: createHolds(port, timeoutMs),

@@ -20,6 +20,7 @@ import { acquiredLock, lockPolicy, PART_OF_LEASE, refusedLock } from './lock-han
 import { createLockOrder, keyOf, randomNumber, type LockTarget, type Send } from './lock-order.js';
 import { waitsOf } from './lock-waiter.js';
 import type { AcquireOptions, Lock, LockInfo, LockOptions, Locks, Owner } from './lock.js';
+import { createOpenWaits, type OpenWaits } from './open-waits.js';
 import type { ClientPort } from './port.js';
 import { unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
@@ -42,13 +43,22 @@ export interface LocksContext {
   readonly onBackgroundError: (error: unknown) => void;
 }
 
-export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext): Locks {
+export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext): {
+  readonly locks: Locks;
+  readonly endWaits: OpenWaits['end'];
+} {
+  const waits = createOpenWaits(GIVE_BACK_MS);
   const order = createLockOrder(port);
   const grants: Grants = new Map();
   const contendedUntil = new Map<string, number>();
   const context = { order, grants, info, onBackgroundError };
 
-  async function acquire(resource: string, options: AcquireOptions): Promise<Lock> {
+  function acquire(resource: string, options: AcquireOptions): Promise<Lock> {
+    if (!((options.waitMs ?? 0) > 0)) return acquireInTurn(resource, options);
+    return waits.run(options.signal, (signal) => acquireInTurn(resource, { ...options, signal }));
+  }
+
+  async function acquireInTurn(resource: string, options: AcquireOptions): Promise<Lock> {
     const { expiresMs, waitMs = 0, retryMs = DEFAULT_RETRY_MS, signal, owner = newOwner() } = options;
     if (waitMs > 0 && !(retryMs > 0)) {
       const reason = `retryMs must be above 0 where waitMs is given, but is ${retryMs}`;
@@ -58,6 +68,8 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
     const policy = {
       ...lockPolicy(options),
       isPatient: true,
+      // A second execution with the same claim only renews the lease.
+      isIdempotent: waitMs > 0,
       timeoutMs: options.timeoutMs ?? timeoutMs,
       // The lease counts from the first attempt, so a long wait for one node would use up most of it.
       attemptMs: expiresMs * PART_OF_LEASE,
@@ -65,7 +77,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
     const name = keyOf({ ...target, owner: NO_OWNER });
     const isContended = (contendedUntil.get(name) ?? 0) > performance.now();
     const waiter = { claim: randomNumber() };
-    const ask = { type: 'AcquireLock', ...target, expiresMs } as const;
+    const request = { type: 'AcquireLock', ...target, expiresMs } as const;
     let lock: Lock | undefined;
     try {
       for await (const askedMs of waitsOf({
@@ -75,7 +87,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
         signal,
         isContended,
       })) {
-        lock = await order.inTurn(ask, policy, (send) =>
+        lock = await order.inTurn(request, policy, (send) =>
           obtain(send, target, owner, options, waiter, askedMs),
         );
         if (lock.isAcquired) break;
@@ -149,8 +161,8 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
     for (const claimed of releases) {
       const ask = { type: 'ReleaseLock', ...target, ...claimed } as const;
       const released = order.inTurn(ask, lockPolicy({ timeoutMs: GIVE_BACK_MS }), (send) => send(ask));
-      // A place ends by itself.
-      released.catch('claim' in claimed ? () => undefined : onBackgroundError);
+      if ('claim' in claimed) waits.leaving(released);
+      else released.catch(onBackgroundError);
     }
   }
 
@@ -205,7 +217,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
     return { owner, fencingToken, expires };
   }
 
-  return { acquireOrThrow, acquire, extend, release, info };
+  return { locks: { acquireOrThrow, acquire, extend, release, info }, endWaits: () => waits.end() };
 }
 
 function targetOf(resource: string, owner: Owner, options: LockOptions): LockTarget {

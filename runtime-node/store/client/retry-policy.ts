@@ -20,6 +20,8 @@ export interface RetryPolicy extends CallOptions {
   readonly isPatient?: boolean;
   /** Whether a write whose answer was lost may be retried. Default true. */
   readonly mayRepeat?: boolean;
+  /** A second execution does no harm. So the write is also repeated if its partition has forgotten the earlier attempts. */
+  readonly isIdempotent?: boolean;
   /** The operation id to use, instead of a new one. */
   readonly operationId?: OperationId;
   /** The endpoint to ask first. */
@@ -46,11 +48,12 @@ export async function persist<A extends ClientRequest>(
   const operation = describeAsk(ask);
   let startedAt = performance.now();
   const isWrite = changesSomething(ask) && port.isTentative !== true;
-  const prepared = port.prepare(ask, policy.near, policy.operationId);
+  let prepared = port.prepare(ask, policy.near, policy.operationId);
   const troubles = new Map<string, string>();
   let deadline = startedAt + timeoutMs;
   let attempts = 0;
   let mayHaveHappened = false;
+  let wasForgotten = false;
   let code: WavetankErrorCode = 'unavailable';
   /** Set while the last word of the nodes is that they are overloaded. */
   let retryAfterMs: number | undefined;
@@ -60,7 +63,7 @@ export async function persist<A extends ClientRequest>(
 
   const isEnded = (): boolean => port.isClosed() || isAborted(signal);
   /** An attempt that was passed over counts as sent. Its end may show that it was not. */
-  const isInDoubt = (): boolean => (mayHaveHappened &&= prepared.giveUp?.() ?? true);
+  const isInDoubt = (): boolean => (mayHaveHappened &&= (prepared.giveUp?.() ?? true) || wasForgotten);
   const failed = (why: WavetankErrorCode, reason: string, cause?: unknown): WavetankError =>
     new WavetankError({
       operation,
@@ -141,7 +144,10 @@ export async function persist<A extends ClientRequest>(
       }
       if (got.isForgotten === true) {
         mayHaveHappened = true;
-        throw failed('unavailable', withTroubles(FORGOTTEN_CALL));
+        if (policy.isIdempotent !== true) throw failed('unavailable', withTroubles(FORGOTTEN_CALL));
+        prepared.giveUp?.();
+        prepared = port.prepare(ask, policy.near, policy.operationId);
+        wasForgotten = true;
       }
       code = 'mustRetry';
       troubles.set(endpoint, got.answer.reason ?? 'it asks to try again');

@@ -115,3 +115,14 @@ it.each([false, true])(
     expect((await embedded.keys.stat('k', { ephemeral }))?.revision).toBe(39);
   },
 );
+
+it('a waiter for a lock asks again although its record is gone', async () => {
+  const { options, seen, passWindow } = await start();
+  await using client = createClient(options);
+  await client.keys.set('other', 'x');
+  seen.next = (pass) => pass().then(passWindow);
+
+  const lock = await client.locks.acquire('job', { expiresMs: 600_000, waitMs: 600_000 });
+
+  expect([lock.fencingToken, await lock.release()]).toEqual([0, true]);
+});

@@ -80,7 +80,7 @@ export function lockPartition(isPending: boolean): LockPartition {
   vi.useFakeTimers();
   const port = { breadth: 2, prepare, isClosed: () => false, close: async () => undefined } as ClientPort;
   return {
-    client: () => createLocks({ port, timeoutMs: 60_000, onBackgroundError: () => undefined }),
+    client: () => createLocks({ port, timeoutMs: 60_000, onBackgroundError: () => undefined }).locks,
     fates,
     late,
   };

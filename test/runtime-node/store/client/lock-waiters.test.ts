@@ -1,5 +1,6 @@
 /** Calls that wait for a lock, against a real node. */
 
+import { request } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import type { WavetankClient } from '../../../../runtime-node/client/index.js';
@@ -77,20 +78,46 @@ describe.each(Object.entries(WAYS))('a client %s', (_way, start) => {
 
 it('a waiter whose connection closes never gets the lock', async () => {
   const endpoint = await realNode();
+  const { locks } = clientOf([endpoint]);
+  const held = await locks.acquire('job', LONG);
+  const connections = () => metricOf(endpoint, 'wavetank_client_connections');
+  const body = JSON.stringify({
+    resource: 'job',
+    owner: 'YQ==',
+    expiresMs: 600_000,
+    waitMs: 750,
+    operationIdLow: 1,
+  });
+  const asking = request(`${endpoint}/v1/locks/try-lock`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+  });
+  let isAnswered = false;
+  asking
+    .on('error', () => undefined)
+    .on('response', () => (isAnswered = true))
+    .end(body);
+  await expect.poll(async () => isAnswered || (await waitersAt(endpoint)) === 1, { interval: 1 }).toBe(true);
+  const open = await connections();
+
+  asking.destroy();
+  await expect.poll(connections, { interval: 1 }).toBeLessThan(open);
+  await held.release();
+
+  expect(await locks.info('job')).toBeUndefined();
+});
+
+it('a client that closes takes its waiters out of their lines, also in the moment of a release', async () => {
+  const endpoint = await realNode();
   const [{ locks }, leaving] = [clientOf([endpoint]), clientOf([endpoint])];
   const held = await locks.acquire('job', LONG);
   const gone = failureOf(leaving.locks.acquire('job', LONG));
   await expect.poll(() => waitersAt(endpoint)).toBe(1);
 
-  const connections = () => metricOf(endpoint, 'wavetank_client_connections');
-  const before = await connections();
+  await Promise.all([held.release(), leaving.close()]);
 
-  await leaving.close();
-  await gone;
-  await expect.poll(connections, { interval: 1 }).toBeLessThan(before);
-  await held.release();
-
-  expect(await locks.info('job')).toBeUndefined();
+  expect((await gone).code).toBe('closed');
+  await expect.poll(() => locks.info('job')).toBeUndefined();
 });
 
 it('waiters have a limit, and leave the room for requests to others', async () => {

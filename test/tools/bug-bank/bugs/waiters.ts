@@ -31,6 +31,13 @@ export const WAITERS: readonly Bug[] = [
 ];
 
 export const WAITERS_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/store/client/forgotten-calls.test.ts': [
+    bug(
+      'waiter-fails-when-forgotten',
+      'a waiter for an ephemeral lock fails at a change of leader',
+      edit('runtime-node/store/client/locks.ts', 'isIdempotent: waitMs > 0', 'isIdempotent: false'),
+    ),
+  ],
   'test/runtime-node/store/client/lock-waiters.test.ts': [
     bug(
       'closed-waiter-stays',
@@ -39,6 +46,11 @@ export const WAITERS_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/core/node/lock-waiters.test.ts': [
+    bug(
+      'late-waiter-loses-its-place',
+      'a waiter that pauses goes to the end of the line',
+      edit('core/actors/lock-table.ts', "(one.presence ?? 'away') === 'away'", 'true'),
+    ),
     bug(
       'poller-starves',
       'a client that polls never gets a lock for which others wait',
