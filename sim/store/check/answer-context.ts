@@ -14,6 +14,8 @@ export interface SeenRequest {
   readonly atUs: number;
   /** By group: the commit index when the request arrived. */
   readonly floors: readonly (number | undefined)[];
+  /** A scan that came while its node did not know its key space as registered. */
+  readonly isBeforeRegistration?: boolean;
   answered: boolean;
   /** The applied indexes at which the read began to wait for values from the disk, and was already checked. */
   readonly rested: Set<number>;

@@ -8,6 +8,10 @@
  * leadership as reads.
  */
 
+import { mapOfState } from '../../../core/feed/layout.js';
+import { bucketNamed } from '../../../core/keys/partition-of-key.js';
+import { isRegistered } from '../../../core/placement/partition-map.js';
+import type { NodeState } from '../../../core/node/state.js';
 import type { ReadWait } from '../../../core/actors/background-writer/values.js';
 import type { PendingRead } from '../../../core/actors/consensus/state.js';
 import { groupMessagesOf } from '../../../core/messages/group-messages.js';
@@ -41,7 +45,7 @@ import type { PassedAnswer } from './thread-turn.js';
 
 export interface AnswerRules {
   /** Called when a node receives an event. */
-  heard(node: number, event: NodeEvent): void;
+  heard(node: number, event: NodeEvent, state?: NodeState): void;
   /** Called when a node sends a message. */
   said(node: number, to: number, message: NodeMessage, turn: Served): void;
   /**
@@ -96,13 +100,17 @@ export function createAnswerRules(context: AnswerContext): AnswerRules {
   };
 
   return {
-    heard(node, event) {
+    heard(node, event, state) {
       if (event.type === 'RequestReceived') {
         if (!('operation' in event.request)) return;
         const { requestId, operation }: ClientCall = event.request;
         let own = asked.get(node);
         if (own === undefined) asked.set(node, (own = new Map()));
-        own.set(event.token, note(requestId, operation));
+        const isBeforeRegistration =
+          operation.type === 'Scan' &&
+          state !== undefined &&
+          !isRegistered(mapOfState(state, context.partitions), bucketNamed(operation.prefix));
+        own.set(event.token, { ...note(requestId, operation), isBeforeRegistration });
         return;
       }
       if (event.type !== 'MessageReceived') return;
@@ -196,7 +204,11 @@ export function createAnswerRules(context: AnswerContext): AnswerRules {
         );
       }
       const { operation } = known;
-      if (operation.type === 'Scan' && answer.family === 'page' && isPageOfRanges(context, operation, answer))
+      if (
+        operation.type === 'Scan' &&
+        answer.family === 'page' &&
+        isPageOfRanges(context, known, operation, answer)
+      )
         return checkRangePage(context, node, known, operation, answer);
       const { group, index } = servedAt;
       const handedOn = turn.events.some(

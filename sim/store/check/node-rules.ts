@@ -212,7 +212,7 @@ function checkStep(
   const heard: HeardBy[] = [];
   let timerFired = false;
   for (const event of turn.events) {
-    answers.heard(node, event);
+    answers.heard(node, event, before);
     if (event.type === 'TimerFired') timerFired = true;
     if (event.type !== 'MessageReceived') continue;
     for (const { group: id, message } of inTermsOfRaft(event.message)) {

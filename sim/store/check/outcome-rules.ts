@@ -67,11 +67,20 @@ function isOfRanges(context: AnswerContext, operation: Operation): boolean {
   return 'key' in operation && context.ranges.spaces.has(keySpaceOf(operation.key));
 }
 
-/** Once a key space is unregistered, a scan reads its partition again. So it may show a bucket whose name begins with that of the space. */
-export function isPageOfRanges(context: AnswerContext, operation: ScanOperation, page: PageOutcome): boolean {
+/**
+ * Before a key space is registered, and once it is unregistered, a scan reads its partition. So it may show a bucket whose name
+ * begins with that of the space. Such a page is compared with that partition.
+ */
+export function isPageOfRanges(
+  context: AnswerContext,
+  { isBeforeRegistration }: SeenRequest,
+  operation: ScanOperation,
+  page: PageOutcome,
+): boolean {
   if (!isOfRanges(context, operation)) return false;
   const space = bucketNamed(operation.prefix);
   if (page.items.every(({ key }) => keySpaceOf(key) === space)) return true;
+  if (isBeforeRegistration === true) return false;
   const had = (context.ranges?.versions ?? []).map(({ ranges }) =>
     ranges.some((each) => each.keySpace === space),
   );

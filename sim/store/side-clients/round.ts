@@ -34,6 +34,8 @@ export interface RoundContext {
   /** The move of a range that is under way. */
   readonly copying: () => Copying | undefined;
   readonly reach: (feature: string) => void;
+  /** Whether the clocks keep to the drift that the nodes assume. Otherwise no lease is promised. */
+  readonly trustsLeases: boolean;
   /** The true time. */
   readonly nowMs: () => number;
   /** What the side clients of the run have recorded. */

@@ -8,6 +8,7 @@ import type { RunContext } from '../../system/system.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { callAt } from '../../world/state.js';
 import type { ClientOperation } from '../client-history/history.js';
+import { keepsToDrift } from '../leases.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario, SideClientName } from '../settings.js';
 import { clientEnvironmentOf } from '../transactions/client-environment.js';
@@ -167,6 +168,7 @@ function startWorker(
           states,
           copying,
           reach,
+          trustsLeases: keepsToDrift(scenario),
           nowMs,
           history,
           replaced,

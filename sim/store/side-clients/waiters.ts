@@ -45,13 +45,16 @@ function* waitInLine(context: RoundContext): Round {
   if (!polls && below(3) > 0) yield* isGranted(context, { ...acquire, givesUp: true });
 }
 
-function* isGranted({ nowMs, reach }: RoundContext, operation: AcquireLockOperation): Round<boolean> {
+function* isGranted(
+  { nowMs, reach, trustsLeases }: RoundContext,
+  operation: AcquireLockOperation,
+): Round<boolean> {
   const sentAt = nowMs();
   const answer = yield* perform(operation);
   if (answer?.family !== 'lock' || answer.code !== LockCode.locked) return false;
   const waitedMs = (answer.grantedMs ?? 0) - operation.expiresMs;
   if (waitedMs > 0) reach('a lock was handed over to a waiter');
-  if (waitedMs <= nowMs() - sentAt) return true;
+  if (!trustsLeases || waitedMs <= nowMs() - sentAt) return true;
   const detail = `a grant adds ${waitedMs} ms to its lease, but was asked for ${nowMs() - sentAt} ms ago`;
   throw new PropertyBroken('a lease counts from its grant', detail);
 }

@@ -76,6 +76,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'scans are of one time',
   },
   {
+    scenario: 'scan-before-registering',
+    mistakes: ['check-expects-early-registration'],
+    breaks: 'scans are of one time',
+  },
+  {
     scenario: 'leaving-replica-cut-off',
     mistakes: ['check-asks-leaving-replica'],
     breaks: 'who is cut off says so',

@@ -21,6 +21,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/outcome-rules.ts', '!had.includes(false, had.indexOf(true))', 'had.includes(true)'),
   ),
   falseAlarm(
+    'check-expects-early-registration',
+    'a scan that came before its key space was registered may not show a bucket with a longer name',
+    edit('sim/store/check/outcome-rules.ts', 'isBeforeRegistration === true', 'false'),
+  ),
+  falseAlarm(
     'check-expects-other-bucket',
     'the scan of a range is expected to show a bucket whose name begins with that of its key space',
     edit('sim/store/check/reference/keys.ts', ' && isInSpace(key)', ''),
