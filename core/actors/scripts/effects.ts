@@ -207,8 +207,10 @@ function waitForLock(turn: Turn, own: Scripts, site: CallSite, run: ScriptRun): 
   if (effect.type !== 'Begin' || lockingSince === undefined || locks === undefined) return false;
   const leftMs = Math.ceil(lockingSince + lockWaitMs(turn, effect) - turn.now.monotonic);
   if (leftMs <= 0) return false;
-  if (longestWaitMs(turn) > 0) lockNext(turn, own, site, locks, leftMs);
-  else {
+  if (longestWaitMs(turn) > 0) {
+    saveRun(own, site.run, { ...run, isContended: true });
+    lockNext(turn, own, site, locks, leftMs);
+  } else {
     const continueAt = monotonicMs(turn.now.monotonic + LOCK_PAUSE_MS);
     saveRun(own, site.run, { ...run, continueAt });
     setAlarm(own, site.run, continueAt);
@@ -386,6 +388,7 @@ export function beginAgain(turn: Turn, own: Scripts, number: number, run: Script
   const again = {
     ...newRun({ ...run, evaluation, waits: [{ effect }], round }, undefined),
     claimed: run.claimed,
+    isContended: run.isContended === true,
   };
   const mayRestart =
     effect.options.locking === 'pessimistic' && turn.now.monotonic - restart.at < lockWaitMs(turn, effect);

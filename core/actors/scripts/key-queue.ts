@@ -53,11 +53,17 @@ function queuedRun(own: Scripts, number: number): ScriptRun | undefined {
  *
  * @param toAll true if the script has written nothing. Then the waiters probably write nothing either, and all run at once.
  */
-export function release(turn: Turn, own: Scripts, keys: readonly string[], toAll: boolean = false): void {
+export function release(
+  turn: Turn,
+  own: Scripts,
+  { claimed: keys = [], isContended = false }: ScriptRun,
+  toAll: boolean = false,
+): void {
   const queues = keys.map((key) => mapGet(own.claims, key)?.waiters);
   for (const key of keys) own.claims = mapDelete(own.claims, key);
   for (let place = 0; place < keys.length; place += 1)
-    if (queues[place] !== undefined) passOn(turn, own, keys[place] as string, queues[place], toAll);
+    if (queues[place] !== undefined)
+      passOn(turn, own, keys[place] as string, queues[place], { toAll, isContended });
 }
 
 function passOn(
@@ -65,7 +71,7 @@ function passOn(
   own: Scripts,
   key: string,
   queue: DeadlineHeap | undefined,
-  toAll: boolean,
+  { toAll, isContended }: { readonly toAll: boolean; readonly isContended: boolean },
 ): void {
   let waiters = queue;
   for (; waiters !== undefined && mapGet(own.claims, key) === undefined; waiters = dropEarliest(waiters)) {
@@ -79,7 +85,7 @@ function passOn(
       continue;
     }
     if (!toAll) claim(own, keys);
-    saveRun(own, number, withStage(run, { type: 'Woken' }, toAll ? undefined : keys));
+    saveRun(own, number, withStage(run, { type: 'Woken', isContended }, toAll ? undefined : keys));
     send(turn, { to: 'scripts', type: 'KeysFree', run: number });
   }
   if (waiters !== undefined) own.claims = mapSet(own.claims, key, { waiters: merged(own, key, waiters) });

@@ -45,6 +45,22 @@ export const WAITERS_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/store/service/calls/lock-waits.ts', 'if (isAnswered || ', 'if (true || '),
     ),
   ],
+  'test/core/node/hot-key.test.ts': [
+    bug(
+      'session-gives-up-its-turn',
+      'all scripts behind one that takes locks contend for them too',
+      edit(
+        'core/actors/scripts/sessionless.ts',
+        'keeps ? run.claimed : withoutClaims(turn, own, run) }',
+        'withoutClaims(turn, own, run) }',
+      ),
+    ),
+    bug(
+      'follower-scripts-starve',
+      'the scripts of a follower lose nearly every conflict until their time is over',
+      edit('core/actors/scripts/sessionless.ts', 'const LATE_SHARE = 0.1;', 'const LATE_SHARE = 1;'),
+    ),
+  ],
   'test/core/node/lock-waiters.test.ts': [
     bug(
       'late-waiter-loses-its-place',
