@@ -11,6 +11,7 @@ import { refusalOf } from '../../operations/operation.js';
 import {
   TransactionCode,
   type AcquireTransactionLocks,
+  type LockNeed,
   type TransactionLockOperation,
 } from '../../operations/transaction-command.js';
 import type { Answer } from '../../partition/contents.js';
@@ -19,9 +20,9 @@ import { leadingState, presentState } from '../leader-state.js';
 import { withoutOver, type LockTable } from '../lock-table.js';
 import type { Turn } from '../turn.js';
 import { keepRequest, LOCK_SPACES, lockSpaceOf, saveTable } from '../waiters.js';
-import { executeLocking } from './locking.js';
+import { executeLocking, lockedBy } from './locking.js';
 import type { KeyValues } from './state.js';
-import { blockerOf, placeFor, withTurnsIn } from './transaction-locks.js';
+import { obstacleOf, placeFor, withTurnsIn } from './transaction-locks.js';
 
 /** Answers a request about locks, or keeps it if it may wait. Must be called only where it is confirmed that this node leads. */
 export function lockOrWait(
@@ -71,14 +72,15 @@ export function serveWaiters(turn: Turn, own: KeyValues): void {
     const table = (live.freed ?? []).reduce((one, freed) => withTurnsIn(one, freed, now), live);
     saveTable(own, space, { ...table, due: undefined, freed: undefined });
     for (const { execution } of table.due ?? []) {
-      const place = placeFor(table, execution.operation as AcquireTransactionLocks);
-      const blocker = place && blockerOf(table, place, now);
+      const operation = execution.operation as AcquireTransactionLocks;
+      const { by: blocker, need = operation.needs[0] as LockNeed } = obstacleOf(table, operation, now) ?? {};
+      const reason = `another transaction ${blocker === undefined ? 'held' : 'holds'} the lock: ${lockedBy(need)}`;
       const outcome = {
         family: 'transaction',
         code: TransactionCode.alreadyLocked,
         ...(blocker && { blocker }),
       } as const;
-      answer(turn, execution, executed({ outcome }, own.group.partition.applied));
+      answer(turn, execution, executed({ outcome, reason }, own.group.partition.applied));
     }
   }
 }

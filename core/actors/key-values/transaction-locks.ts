@@ -96,9 +96,15 @@ export function placeFor(table: LockTable, { transaction, needs }: Wanted): Plac
   return mapGet(table.places, placeName(transaction, wantedOf(needs)));
 }
 
-/** The transaction that keeps a waiter from its locks; undefined if its turn has come. */
-export function blockerOf(table: LockTable, place: Place, now: MonotonicMs): TransactionId | undefined {
-  return obstacleTo(table, place.transaction, place.claims, place.number, now)?.by;
+/** The transaction that keeps a waiter from one of its locks; undefined if its turn has come, or if it has no place. */
+export function obstacleOf(
+  table: LockTable,
+  asked: Wanted,
+  now: MonotonicMs,
+): { readonly by: TransactionId; readonly need: LockNeed } | undefined {
+  const place = placeFor(table, asked);
+  const found = place && obstacleTo(table, asked.transaction, wantedOf(asked.needs), place.number, now);
+  return found && { by: found.by, need: found.of.need };
 }
 
 /** A holder of one of the locks, or else a transaction that has arrived earlier and waits for one. */
@@ -122,7 +128,7 @@ export function withTurnsIn(before: LockTable, freed: KeyInterval, now: Monotoni
   let table = before;
   forEachMeeting(before.line, freed, (claim) => {
     const place = mapGet(table.places, claim.place) as Place;
-    if (blockerOf(before, place, now) !== undefined) return true;
+    if (obstacleTo(before, place.transaction, place.claims, place.number, now) !== undefined) return true;
     table = withoutRequests(table, place, now);
     return !coversAll(claim);
   });
