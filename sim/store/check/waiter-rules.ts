@@ -56,6 +56,8 @@ export function checkWaiters(before: GroupState | undefined, after: GroupState):
         is.fencingToken !== was.fencingToken + 1
       )
         continue;
+      // An earlier leader has proposed this grant, from its own line.
+      if (space === 'persistent' && is.armedAt < after.raft.termStart) continue;
       const name = placeName({
         resource,
         owner: is.owner,
