@@ -120,6 +120,10 @@ export function proposeOperation(
   }
   // The proposal is from an earlier term. The entities actor already answered its callers when that term ended.
   if (replyTo.type === 'Entity' && replyTo.term !== opened.raft.term) return undefined;
+  if (outgrowsWindow(turn, opened, basis)) {
+    answer(turn, execution, tooLongBacklog(turn, opened));
+    return undefined;
+  }
   const tick = replyTo.type === 'Entity' ? tickForTimers(turn, opened, operation) : undefined;
   const plain: Command = {
     requestId,
@@ -199,6 +203,20 @@ function joinWaiters(opened: OpenGroup, index: LogIndex, operation: Work, replyT
   if (!waiter.replyTo.some((other) => sameAddress(other, replyTo)))
     opened.waiting = radixSet(opened.waiting, index, { ...waiter, replyTo: [...waiter.replyTo, replyTo] });
   return true;
+}
+
+/**
+ * Whether so many entries wait that the request would be too old when its own is applied. Such entries have no effect, and their
+ * senders ask again, so they would keep the log behind for ever.
+ */
+function outgrowsWindow({ options }: Turn, { raft, partition }: OpenGroup, basis: LogIndex): boolean {
+  const oldest = basis + options.retryWindow;
+  return partition.applied < oldest && raft.log.lastIndex >= oldest;
+}
+
+function tooLongBacklog({ options }: Turn, opened: OpenGroup): TryAgain {
+  const reason = `more writes to this partition wait than the ${options.retryWindow} for which it remembers retries (retryWindow)`;
+  return overloaded(opened, `${reason}; ${NOTHING.proposed}: retry it later, with the same operation id`);
 }
 
 function tooMuchUncommitted(turn: Turn, opened: OpenGroup): TryAgain {
