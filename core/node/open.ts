@@ -64,6 +64,7 @@ export function openNode(
     areLinksChecked: false,
     bundles: EMPTY_LIST,
     isDiskLow: state.isDiskLow,
+    refusedCopies: state.refusedCopies,
     keyBytes: state.keyBytes,
     bytesSincePacking: state.bytesSincePacking ?? 0,
     // Force a check for eviction if this thread is over its share of the memory. The share shrinks when other threads grow.

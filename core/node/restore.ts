@@ -109,6 +109,7 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
     heard: EMPTY_LIST,
     beatAt: undefined,
     isDiskLow: undefined,
+    refusedCopies: undefined,
     keyBytes: allKeyBytes,
     writing: EMPTY_LIST,
     sending: EMPTY_LIST,

@@ -33,6 +33,7 @@ import type { Addressed } from '../actors/outbox.js';
 import type { ScriptsState } from '../actors/scripts/state.js';
 import type { SequenceBlocks } from '../actors/sequences/sequences.js';
 import type { Away, HeardNode, Link } from '../actors/turn.js';
+import type { RefusedCopies } from '../actors/consensus/refused-copies.js';
 
 export type {
   ChunkCut,
@@ -91,6 +92,8 @@ export interface NodeState {
   readonly heard: readonly HeardNode[];
   readonly beatAt: MonotonicMs | undefined;
   readonly isDiskLow?: true | undefined;
+  /** @internal */
+  readonly refusedCopies?: RefusedCopies | undefined;
   readonly keyBytes: number;
   /** @internal */
   readonly bytesSincePacking?: number;

@@ -29,6 +29,7 @@ import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { noticeLeadership, wakeToLead } from './leadership.js';
 import { isInBacklog, isJoinedInFlight, isRepetition, proposeOperation } from './proposals.js';
+import { refusalOfCopies } from './refused-copies.js';
 import { isLeading, openGroup, type Consensus, type OpenGroup, type PendingRead } from './state.js';
 import { missingForOperation } from '../../partition/paging/footprint.js';
 import { awaitPages, takeReadyWork } from './page-faults.js';
@@ -166,10 +167,11 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: 
     return answer(turn, execution, executed(ofMove, partition.applied, execution.basis));
   const { replyTo } = execution;
   const isAdmitted = replyTo.type === 'Entity' && replyTo.isAdmitted === true;
-  const refusal = isAdmitted
+  const forRoom = isAdmitted
     ? undefined
     : (refusedByDisk(turn, own, execution) ??
       (execution.replyTo.type === 'Admin' ? undefined : refusedByFullNode(turn, operation, raft.config)));
+  const refusal = refusalOfCopies(turn, own, execution, forRoom);
   if (refusal !== undefined) {
     // Refuse for good only if no earlier attempt can still take effect, in an entry of an earlier leader or in a proposed batch.
     const isCurrent = partition.applied >= raft.termStart && !isJoinedInFlight(opened, execution);

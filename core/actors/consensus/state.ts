@@ -23,6 +23,7 @@ import type { PageRecord } from '../../messages/disk.js';
 import { META_GROUP } from '../../placement/roster.js';
 import type { WaitingWork } from '../../messages/to-consensus.js';
 import { isBehind } from '../../raft/purged-log.js';
+import type { RefusedCopies } from './refused-copies.js';
 
 /** The mutable working copy of the state of consensus during one turn. */
 export interface Consensus {
@@ -52,6 +53,7 @@ export interface Consensus {
   bundles: readonly Bundle[];
   /** The disk has less free space than `minFreeDiskBytes`: new data is refused. */
   isDiskLow: true | undefined;
+  refusedCopies: RefusedCopies | undefined;
   /** The sum of the `keyBytes` of all groups, and the bytes that this turn has added since it last checked the memory limit. */
   keyBytes: number;
   addedKeyBytes: number;

@@ -68,6 +68,8 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['refused-script-keeps-locks'],
     breaks: 'locks end with their transactions',
   },
+  { scenario: 'backlog-beyond-window', mistakes: ['backlog-outgrows-window'], breaks: 'liveness' },
+  { scenario: 'copy-of-refused-write', mistakes: ['refused-write-runs-late'], breaks: 'linearizability' },
   { scenario: 'repeated-proposals', mistakes: ['retries-proposed-again'], breaks: 'liveness' },
   { scenario: 'replica-on-removed-node', mistakes: ['needed-replica-not-drained'], breaks: 'liveness' },
   {

@@ -13,6 +13,16 @@ export const REGRESSIONS: readonly Bug[] = [
     ),
   ),
   bugsOf('liveness')(
+    'backlog-outgrows-window',
+    'a leader proposes writes that will be too old when they are applied, and their retries keep its log behind',
+    edit('core/actors/consensus/proposals.ts', 'if (outgrowsWindow(turn, opened, basis))', 'if (false)'),
+  ),
+  bugsOf('node')(
+    'refused-write-runs-late',
+    'a late copy of a write that was refused for want of room takes effect',
+    edit('core/actors/consensus/execute.ts', 'refusalOfCopies(turn, own, execution, forRoom)', 'forRoom'),
+  ),
+  bugsOf('liveness')(
     'retries-proposed-again',
     'every retry of a write that waits for its entry is proposed again',
     edit(
