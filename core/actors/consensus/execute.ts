@@ -29,7 +29,7 @@ import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { noticeLeadership, wakeToLead } from './leadership.js';
 import { isInBacklog, isJoinedInFlight, isRepetition, proposeOperation } from './proposals.js';
-import { refusalOfCopies } from './refused-copies.js';
+import { refusalOfCopy, rememberRefusal } from './refused-copies.js';
 import { isLeading, openGroup, type Consensus, type OpenGroup, type PendingRead } from './state.js';
 import { missingForOperation } from '../../partition/paging/footprint.js';
 import { awaitPages, takeReadyWork } from './page-faults.js';
@@ -171,10 +171,11 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: 
     ? undefined
     : (refusedByDisk(turn, own, execution) ??
       (execution.replyTo.type === 'Admin' ? undefined : refusedByFullNode(turn, operation, raft.config)));
-  const refusal = refusalOfCopies(turn, own, execution, forRoom);
+  const refusal = refusalOfCopy(turn, own, execution) ?? forRoom;
   if (refusal !== undefined) {
     // Refuse for good only if no earlier attempt can still take effect, in an entry of an earlier leader or in a proposed batch.
     const isCurrent = partition.applied >= raft.termStart && !isJoinedInFlight(opened, execution);
+    if (isCurrent && refusal === forRoom) rememberRefusal(turn, own, execution, refusal);
     const refused = isCurrent
       ? executed(refusal, partition.applied)
       : tryAgain(opened, 'the leader has not applied all entries that may have the write yet');

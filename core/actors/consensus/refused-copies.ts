@@ -25,25 +25,29 @@ interface Refusing {
 const REMEMBERED_MS = 5_000;
 const GENERATION = 1_024;
 
-/** Gives the refusal of a write, which is that of its earlier copy if it has none of its own. */
-export function refusalOfCopies(
+/** The refusal that an earlier copy of the request has got. */
+export function refusalOfCopy(turn: Turn, own: Refusing, { requestId }: Execution): Answer | undefined {
+  if (own.refusedCopies === undefined) return undefined;
+  const { newer, older, until } = own.refusedCopies;
+  if (turn.now.monotonic < until) return mapGet(newer, requestId) ?? mapGet(older, requestId);
+  own.refusedCopies = undefined;
+  return undefined;
+}
+
+/** Only for a refusal that is final. */
+export function rememberRefusal(
   turn: Turn,
   own: Refusing,
   { requestId, operation, replyTo }: Execution,
-  refusal: Answer | undefined,
-): Answer | undefined {
-  if ((refusal ?? own.refusedCopies) === undefined) return undefined;
+  refusal: Answer,
+): void {
   // A coordinator records the abort of a refused transaction.
-  if (replyTo.type !== 'Node' || isTransactionWrite(operation)) return refusal;
-  const now = turn.now.monotonic;
-  if (own.refusedCopies !== undefined && own.refusedCopies.until <= now) own.refusedCopies = undefined;
+  if (replyTo.type !== 'Node' || isTransactionWrite(operation)) return;
   const { newer = emptyOrderedMap<Answer>(), older = newer } = own.refusedCopies ?? {};
-  if (refusal === undefined) return mapGet(newer, requestId) ?? mapGet(older, requestId);
   const added = mapSet(newer, requestId, refusal);
-  const until = monotonicMs(now + REMEMBERED_MS);
+  const until = monotonicMs(turn.now.monotonic + REMEMBERED_MS);
   own.refusedCopies =
     added.size < GENERATION
       ? { newer: added, older, until }
       : { newer: emptyOrderedMap(), older: added, until };
-  return refusal;
 }

@@ -48,6 +48,8 @@ export interface AnswerContext {
   readonly trustsLeases: boolean;
   /** Whether the disk of the node whose turn it is has little free space, or it knows of a full heap. */
   isDiskLow(): boolean;
+  /** The requests that were refused for want of room, as `node/requestId`. That node may refuse their copies too. */
+  readonly refusedForSpace: Set<string>;
   /** Called when a leader answers a read from its own state. */
   shown(node: number, group: number, operation: Operation, shown: Shown): void;
   /** Records a coverage point. */

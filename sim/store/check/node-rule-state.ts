@@ -197,6 +197,7 @@ export function createNodeRuleState(
     lastCommitted: (group) => lastCommitted(historyOf(group)),
     trustsLeases: leases !== undefined,
     isDiskLow: () => settings.isDiskLow?.() === true,
+    refusedForSpace: new Set(),
     shown: (node, group, operation, shown) => ends.checkShown(node, referenceOf(group), operation, shown),
     reach,
   });

@@ -152,10 +152,15 @@ export function checkOutcome(
   if (isInvalid(told) && !isLogged) return;
   if ((reference.cluster.writes.get(requestId ?? '')?.reference ?? reference) !== reference)
     context.reach('a write was repeated after its key had moved');
-  // A refusal that this node only relays was already checked when the leader sent it.
-  if (!isLogged && isRefusedForSpace(operation, told) && (isRelayed || context.isDiskLow())) {
-    if (!isRelayed) checkRefused(node, known, group, index, turn);
-    return context.reach('new data refused for want of disk space');
+  if (!isLogged && isRefusedForSpace(operation, told)) {
+    // A refusal that this node only relays was already checked when the leader sent it.
+    if (isRelayed) return context.reach('new data refused for want of disk space');
+    const refusal = `${node}/${requestId}`;
+    if (context.isDiskLow() || context.refusedForSpace.has(refusal)) {
+      if (requestId !== undefined) context.refusedForSpace.add(refusal);
+      checkRefused(node, known, group, index, turn);
+      return context.reach('new data refused for want of disk space');
+    }
   }
   if (told.family === 'transaction' && told.refusal === 'lostLock' && 'lockTerm' in operation) {
     const isSameLeader = !isRelayed && turn.after(group)?.term === operation.lockTerm;

@@ -96,7 +96,7 @@ it('a script that writes nothing does not return what it has read of two differe
 });
 
 it('a lock of another transaction aborts the script, which writes nothing', () => {
-  const driver = new Driver(1);
+  const driver = new Driver(1, { scriptLockWaitMs: 1_000 });
   driver.do(1, driver.start(1, { locking: 'pessimistic' }), put('x/b', 'held'));
 
   expect(driver.run(1, BOTH)).toMatchObject({

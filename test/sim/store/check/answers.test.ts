@@ -68,6 +68,7 @@ beforeEach(() => {
     trustsLeases: true,
     maxHolds: 10_000,
     isDiskLow: () => isDiskLow,
+    refusedForSpace: new Set(),
     shown: () => undefined,
     reach: () => undefined,
   });
@@ -407,6 +408,7 @@ describe('a hold that is granted', () => {
       trustsLeases: true,
       maxHolds: 10_000,
       isDiskLow: () => false,
+      refusedForSpace: new Set(),
       shown: () => undefined,
       reach: () => undefined,
     });

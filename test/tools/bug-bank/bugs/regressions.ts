@@ -20,7 +20,7 @@ export const REGRESSIONS: readonly Bug[] = [
   bugsOf('node')(
     'refused-write-runs-late',
     'a late copy of a write that was refused for want of room takes effect',
-    edit('core/actors/consensus/execute.ts', 'refusalOfCopies(turn, own, execution, forRoom)', 'forRoom'),
+    edit('core/actors/consensus/execute.ts', 'refusalOfCopy(turn, own, execution) ?? forRoom', 'forRoom'),
   ),
   bugsOf('liveness')(
     'retries-proposed-again',
