@@ -94,6 +94,7 @@ export function withLasting<Settings>(
     measureMs,
     ...(hasLoad && { thinkMs }),
     slackMs: Math.ceil(paceMs / 4),
+    ...(type === 'load' && { restarts: true }),
   };
   return { ...scenario, calm: { ...calm, lasting } };
 }

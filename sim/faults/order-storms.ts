@@ -177,7 +177,7 @@ function drawShifting<Settings>(base: Scenario<Settings>, paceMs: number): Scena
 }
 
 /** Draws a scenario of the profile `chains`. Messages are fast, so that few timeouts fire between two faults. */
-function drawChain<Settings>(base: Scenario<Settings>, paceMs: number): Scenario<Settings> {
+export function drawChain<Settings>(base: Scenario<Settings>, paceMs: number): Scenario<Settings> {
   const stream = streamOf(base.seed, 'storm', 'chain');
   const quiet = asStorm('rounds', base, paceMs);
   // Either all kinds of step get faults, or a few kinds get them again and again.
@@ -231,7 +231,7 @@ function drawPeriods({ seed, calm }: Scenario, typicalMs: number): readonly Peri
   return periods;
 }
 
-function lateSquall({ atMs, untilMs, stream }: Period, late: Omit<LateTypes, 'choice'>): Fault {
+export function lateSquall({ atMs, untilMs, stream }: Period, late: Omit<LateTypes, 'choice'>): Fault {
   const lateTypes = { ...late, choice: drawBelow(stream, 1_000_000, 1) };
   return { ...quietSquall(atMs, untilMs), lateTypes };
 }
@@ -267,6 +267,6 @@ function separate(
   ]);
 }
 
-function inOrder(faults: readonly Fault[]): readonly Fault[] {
+export function inOrder(faults: readonly Fault[]): readonly Fault[] {
   return faults.toSorted((a, b) => a.atMs - b.atMs);
 }

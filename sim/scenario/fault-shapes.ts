@@ -99,8 +99,13 @@ const lateTypes: Shape = {
     lateChance: perMillion('The messages of those types that are late.'),
     minMs: milliseconds('The shortest added delay.', 1),
     maxMs: milliseconds('The longest added delay.', 1),
+    together: {
+      type: 'choice',
+      about: 'Which messages of a link are held together.',
+      of: ['type', 'content'],
+    },
   },
-  optional: [],
+  optional: ['together'],
 };
 
 const chain: Shape = {

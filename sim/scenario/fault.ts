@@ -107,6 +107,11 @@ export interface LateTypes {
   readonly choice: number;
   /** Each link has its own late types. */
   readonly byLink: boolean;
+  /**
+   * If present, the messages of one link that have the same type, or the same content, share their fate: they are held until the same
+   * moment. So a repeat does not overtake the message that it repeats.
+   */
+  readonly together?: 'type' | 'content';
   /** The chance, per million, that a type is chosen. */
   readonly typeChance: number;
   /** The chance, per million, that a message of a chosen type is late. */

@@ -63,6 +63,8 @@ export interface LastingSettings {
   readonly thinkMs?: number;
   /** An answer may take this much longer than twice the time that it takes with the node down. */
   readonly slackMs: number;
+  /** With the condition `load`: a follower restarts when the load begins, so it must catch up under load. */
+  readonly restarts?: boolean;
 }
 
 function condition(about: string, fields: RecordShape['fields'] = {}): RecordShape {
@@ -103,8 +105,9 @@ export const LASTING_SHAPE: Shape = {
     measureMs: milliseconds('The time after that in which the laws are measured.', 1),
     thinkMs: milliseconds('The mean pause of a client between two operations.', 1),
     slackMs: milliseconds('The extra time that an answer may take.'),
+    restarts: { type: 'truth', about: 'A node restarts when the load begins.' },
   },
-  optional: ['thinkMs'],
+  optional: ['thinkMs', 'restarts'],
 };
 
 export function isOfLink({ type }: LastingCondition): boolean {

@@ -183,6 +183,8 @@ export interface WorkloadSettings {
   readonly skip: readonly string[];
   /** Clients stop when the faults end, so `operationsPerClient` is only a limit. */
   readonly untilCalm?: boolean;
+  /** The requests are so few that a run in which none is answered is no reason for the verdict `unknown`. */
+  readonly mayGoUnanswered?: boolean;
   /** The clients begin at this time, when the service answers; at 0 when absent. */
   readonly beginMs?: number;
   /**

@@ -208,6 +208,7 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
             },
           },
           untilCalm: truth('Clients stop when the faults end.'),
+          mayGoUnanswered: truth('A run without any answer is not undecided.'),
           beginMs: milliseconds('When the clients begin.'),
           logins: count(
             'Of httpClients: the clients above this number are further tabs of the first ones.',
@@ -245,7 +246,17 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
             of: ['answers and reads', 'reads'],
           },
         },
-        ['untilCalm', 'beginMs', 'logins', 'burstsAtMs', 'operations', 'arrivals', 'seed', 'finalRequests'],
+        [
+          'untilCalm',
+          'mayGoUnanswered',
+          'beginMs',
+          'logins',
+          'burstsAtMs',
+          'operations',
+          'arrivals',
+          'seed',
+          'finalRequests',
+        ],
       ),
       bends: record('Buggify: points of the code where an unusual behaviour is forced.', {
         onChance: perMillion('How likely a point is on in this run.'),

@@ -5,10 +5,17 @@
  */
 
 import type { LateTypes } from '../scenario/fault.js';
-import { drawChance, drawLogarithmic, streamOf, type Stream } from './chance.js';
+import { hashValue } from '../trace/state-hash.js';
+import { draw, drawBelow, drawChance, drawLogarithmic, streamOf, type Stream } from './chance.js';
 
 /** Gives the extra delay of a message in microseconds. `salt` distinguishes the messages that are sent on one link at the same time. */
-export type Lateness = (type: string, link: DrawingLink, nowUs: number, salt: number) => number;
+export type Lateness = (
+  type: string,
+  link: DrawingLink,
+  nowUs: number,
+  salt: number,
+  message: unknown,
+) => number;
 
 interface DrawingLink {
   readonly from: number;
@@ -20,14 +27,23 @@ interface DrawingLink {
 const SALT = 1_000_000;
 const MAX_REMEMBERED_TYPES = 256;
 
-export function createLateness({
-  choice,
-  byLink,
-  typeChance,
-  lateChance,
-  minMs,
-  maxMs,
-}: LateTypes): Lateness {
+/** Each group of messages has its own periods. In some of them, its messages are held until the period ends. */
+function heldTogether({ choice, together, typeChance, lateChance, minMs, maxMs }: LateTypes): Lateness {
+  return (type, { from, to }, nowUs, _salt, message) => {
+    const ofType = streamOf(choice, 'late type', type);
+    if (!drawChance(ofType, typeChance, 0)) return 0;
+    const group = together === 'type' ? 0 : hashValue(message);
+    const stream = { low: draw(ofType, from, to), high: draw(ofType, group, -1) };
+    const periodUs = drawLogarithmic(stream, minMs * 1_000, maxMs * 1_000, 0, 1);
+    const shiftedUs = nowUs + drawBelow(stream, periodUs, 0, 2);
+    const isHeld = drawChance(stream, lateChance, Math.floor(shiftedUs / periodUs), 3);
+    return isHeld ? periodUs - (shiftedUs % periodUs) : 0;
+  };
+}
+
+export function createLateness(late: LateTypes): Lateness {
+  if (late.together !== undefined) return heldTogether(late);
+  const { choice, byLink, typeChance, lateChance, minMs, maxMs } = late;
   const streams = new Map<string, Stream>();
   return (type, { from, to, stream }, nowUs, salt) => {
     const ofType = streams.get(type) ?? streamOf(choice, 'late type', type);

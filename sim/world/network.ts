@@ -340,7 +340,8 @@ function lateBy(network: Network, link: Link, message: unknown, nowUs: number, s
   if (network.lateness === undefined) return 0;
   const type = (network.typeOf ?? network.parcels.kindOf)(message);
   let lateUs = 0;
-  for (const lateness of network.lateness) lateUs = Math.max(lateUs, lateness(type, link, nowUs, salt));
+  for (const lateness of network.lateness)
+    lateUs = Math.max(lateUs, lateness(type, link, nowUs, salt, message));
   if (lateUs > 0) countEffect(network.felt, 'message late by type');
   return lateUs;
 }
