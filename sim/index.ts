@@ -24,7 +24,15 @@ export { keyValueSystem, run } from './store/system.js';
 export { chooseVariant } from './system/choose-variant.js';
 export type { CostLimits } from './system/cost-limits.js';
 export type { Costs, CostTimes } from './system/costs.js';
-export { defineSystem, type Definition } from './system/define.js';
+export { defineSystem } from './system/define.js';
+export type { Definition } from './system/definition.js';
+export type {
+  ClusterOfRoles,
+  DefinitionWithRoles,
+  Role,
+  RoleMakers,
+  SystemWithRoles,
+} from './system/role-types.js';
 export { linearizable } from './system/linearizable.js';
 export { always, atEnd, eventually, sometimes, withProperties } from './system/properties.js';
 export type { Cluster, Member, Property } from './system/property.js';

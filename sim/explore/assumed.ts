@@ -1,8 +1,8 @@
 /** How the assumptions of a system limit its exploration. Only `systemModel` sets these. */
 
 import { keepsOrder } from '../faults/assumed-links.js';
-import { limitsOnDown, maxDownOf, type Assumptions } from '../faults/assumptions.js';
-import { groupsOf, isWithin } from '../faults/node-groups.js';
+import { limitsOnDown, mayBeDown, type Assumptions } from '../faults/assumptions.js';
+import { roleNames } from '../faults/roles.js';
 import type { MachineSpec } from './machine-spec.js';
 
 export interface Assumed {
@@ -19,6 +19,8 @@ export interface Assumed {
    * when its node starts.
    */
   readonly wallClocks?: WallClocks;
+  /** The role of each node, from node 1 on. */
+  readonly roles?: readonly string[];
 }
 
 type WallClocks =
@@ -37,20 +39,21 @@ export function assumedBy(
   nodes: number,
   hasJudge: boolean,
 ): Assumed & { readonly commonClock: boolean; readonly reduction?: boolean } {
-  const groups = groupsOf(assumes, nodes);
+  const limits = limitsOnDown(assumes, nodes);
   const { linkMs, linksLose = true } = assumes;
   const isExact = hasJudge || linkMs !== undefined;
   return {
     linksKeepOrder: keepsOrder(assumes),
     neverLoses: !linksLose,
+    ...(assumes.roles && { roles: roleNames(assumes.roles) }),
     ...(linkMs !== undefined && { linkMs }),
     // A reliable, ordered link loses a message only while its receiver is down. So the reduction that restarts a crashed node at
     // once is turned off.
     ...(!linksLose && keepsOrder(assumes) && { reduction: false }),
     // In simulation, a node counts as down until `paceMs` after its restart. An explored path may let no time pass, so here every
     // node that has ever crashed counts.
-    ...(limitsOnDown(assumes, nodes).length > 0 && {
-      mayCrash: (crashed) => isWithin(groups, crashed, (size) => maxDownOf(assumes, size)),
+    ...(limits.length > 0 && {
+      mayCrash: (crashed) => mayBeDown(limits, crashed),
     }),
     // A judge compares the times of the history with those in the answers, so it needs one exact clock.
     commonClock: isExact || assumes.clockJumps !== 'any',

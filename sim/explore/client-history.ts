@@ -9,6 +9,7 @@
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
+import type { Roles } from '../faults/roles.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { loadOf } from '../system/run-hooks.js';
 import type { Client, Drawn } from '../workload/load.js';
@@ -52,10 +53,11 @@ export function exploredClients<Settings, Request, Answer>(
   workload: Workload<Settings, Request, Answer>,
   scenario: Scenario<Settings>,
   { clients, requests }: { readonly clients: number; readonly requests: number },
+  roles?: Roles,
 ): ExploredClients<Request, Answer> {
   type History = ClientHistory<Answer>;
   const nodes = Array.from({ length: scenario.nodes }, (_, i) => nodeId(i + 1));
-  const load = loadOf(workload, scenario, () => []);
+  const load = loadOf(workload, scenario, () => [], roles);
 
   /** The client of the operation with this id. */
   const clientOf = (id: number): Client => {

@@ -24,7 +24,8 @@
  * - A loss is an action only if `losses` allows it. Otherwise a message that is never delivered counts as lost.
  */
 
-import type { Assumed } from './assumed.js';
+import { ofRoles } from '../scenario/wording.js';
+import type { Assumed, AssumedSpec } from './assumed.js';
 import { put, putText, type Fingerprint } from './fingerprint.js';
 import { isFirstOfLink, printsInOrder } from './link-order.js';
 import { CRASH, createBudgets, DUPLICATE, LOSS, PASS } from './machine-budgets.js';
@@ -192,32 +193,33 @@ function hasCrashed({ state, run }: Place<unknown, unknown>): boolean {
 }
 
 function describeAction<State, Message, Request, Answer, Stored, History>(
-  { describeMessage, describeRequest }: MachineSpec<State, Message, Request, Answer, Stored, History>,
+  { describeMessage, describeRequest, roles }: AssumedSpec<State, Message, Request, Answer, Stored, History>,
   action: MachineAction<Message, Request>,
 ): string {
+  const { member } = ofRoles(roles);
   switch (action.type) {
     case 'Deliver':
     case 'Lose':
     case 'Duplicate': {
       const said = describeMessage?.(action.message) ?? JSON.stringify(action.message);
       const verb = { Deliver: 'gets', Lose: 'loses', Duplicate: 'will get twice' }[action.type];
-      return `node ${action.to} ${verb}, from ${action.from}: ${said}`;
+      return `${member(action.to)} ${verb}, from ${action.from}: ${said}`;
     }
     case 'FireTimer':
-      return `node ${action.node}: timer`;
+      return `${member(action.node)}: timer`;
     case 'FireTimerAndSetWall':
-      return `node ${action.node}: timer, and its wall clock catches up`;
+      return `${member(action.node)}: timer, and its wall clock catches up`;
     case 'OffsetWall':
-      return `node ${action.node}: its wall clock is ${Math.abs(action.byMs)} ms ${action.byMs > 0 ? 'ahead of' : 'behind'} the others`;
+      return `${member(action.node)}: its wall clock is ${Math.abs(action.byMs)} ms ${action.byMs > 0 ? 'ahead of' : 'behind'} the others`;
     case 'PassTime':
-      return `node ${action.node}: time passes`;
+      return `${member(action.node)}: time passes`;
     case 'Restart':
-      return `node ${action.node} starts again`;
+      return `${member(action.node)} starts again`;
     case 'Sync':
-      return `node ${action.node}: its oldest write is durable`;
+      return `${member(action.node)}: its oldest write is durable`;
     case 'Crash':
-      return `node ${action.node} crashes; of the writes under way ${action.surviving} survive`;
+      return `${member(action.node)} crashes; of the writes under way ${action.surviving} survive`;
     case 'Ask':
-      return `node ${action.node} is asked: ${describeRequest?.(action.request) ?? JSON.stringify(action.request)}`;
+      return `${member(action.node)} is asked: ${describeRequest?.(action.request) ?? JSON.stringify(action.request)}`;
   }
 }

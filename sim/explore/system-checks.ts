@@ -34,13 +34,13 @@ export function leftOutByAssumptions(
   { duplicates = 0, losses = 0, crashes = 0 }: Bounds,
   nodes: number,
 ): readonly LeftOut[] {
-  const maxDown = Math.min(...limitsOnDown(assumes, nodes));
+  const maxDown = Math.min(...limitsOnDown(assumes, nodes).map(({ most }) => most));
   const reliable = assumes.linksLose === false && 'linksLose: false';
   const single =
     (assumes.linksKeepOrder === true && 'linksKeepOrder') ||
     (assumes.linkMs !== undefined && 'linkMs') ||
     reliable;
-  const crashing = `crashes of more than ${maxDown} of the nodes${assumes.groups ? ' of a group' : ''}`;
+  const crashing = `crashes of more than ${maxDown} of the nodes${assumes.groups ? ' of a group' : assumes.roles?.some((role) => role.maxDown !== undefined) ? ' of a role' : ''}`;
   return [
     ...(['majorityAnswers', 'majorityProgresses', 'lastingFaults'] as const)
       .filter((promise) => (assumes[promise] ?? false) !== false)

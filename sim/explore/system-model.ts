@@ -6,7 +6,7 @@
  * on beyond a breach that the system accepts, so that it hides no other.
  */
 
-import { groupsOf } from '../faults/node-groups.js';
+import { groupsOf, hasGroups } from '../faults/node-groups.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { findingsOfReads } from '../sweep/blind-checks.js';
 import { acceptedAs } from '../system/accept.js';
@@ -90,7 +90,7 @@ export function inspectedModel<Settings, State, Message, Request, Answer, Stored
     clients: bound.clients ?? Math.max(1, system.storm(bound.seed).workload.clients),
     requests: bound.requests,
   };
-  const clients = workload && exploredClients(workload, scenario, turns);
+  const clients = workload && exploredClients(workload, scenario, turns, assumes.roles);
   const judged =
     workload?.judge === undefined
       ? undefined
@@ -120,7 +120,8 @@ export function inspectedModel<Settings, State, Message, Request, Answer, Stored
         modelled<State, Message, Stored, ClientHistory<Answer>>(property, {
           // The properties of such a system only pass on what its machines have found.
           runner: exploring.machinesCheckedBy === undefined ? runner : new CheckRunner(),
-          groups: assumes.groups && groupsOf(assumes, nodes),
+          groups: hasGroups(assumes) ? groupsOf(assumes, nodes) : undefined,
+          roles: assumes.roles,
           describeState: (node, state) => subject.describeState(node, state),
           onLacking: (name, part) =>
             void (

@@ -4,8 +4,10 @@ import { joinLists } from '../../core/machine/list-records.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Groups } from '../faults/node-groups.js';
+import { roleNames, type Roles } from '../faults/roles.js';
+import { ofRoles } from '../scenario/wording.js';
 import type { CheckRunner } from '../system/check-runner.js';
-import { viewOfCluster } from '../system/cluster-watch.js';
+import { viewOfCluster, withRoles } from '../system/cluster-watch.js';
 import { checkOf } from '../system/properties.js';
 import type { Cluster, Member, Property } from '../system/property.js';
 import { failureBy } from '../world/state.js';
@@ -18,6 +20,7 @@ export type Lacking = 'sent' | 'writes';
 export interface Modelling<State> {
   readonly runner: CheckRunner;
   readonly groups: Groups | undefined;
+  readonly roles: Roles | undefined;
   readonly describeState: (node: number, state: State) => readonly string[];
   /** Called when an invariant uses such a part. */
   readonly onLacking: (invariant: string, part: Lacking) => void;
@@ -25,7 +28,7 @@ export interface Modelling<State> {
 
 export function modelled<State, Message, Stored, History>(
   property: Property<State, Stored>,
-  { runner, groups, describeState, onLacking }: Modelling<State>,
+  { runner, groups, roles, describeState, onLacking }: Modelling<State>,
 ): readonly ModelProperty<World<State, Message, Stored, History>>[] {
   const { type, name } = property;
   if (type === 'eventually') return [];
@@ -34,7 +37,11 @@ export function modelled<State, Message, Stored, History>(
   const verdictIn = (world: World<State, Message, Stored, History>): boolean | string => {
     let verdict: boolean | string = false;
     const failure = failureBy(() => {
-      verdict = runner.call(check, viewOfCluster({ ...clusterOf(world, lacks), ...(groups && { groups }) }));
+      const cluster = clusterOf(world, lacks);
+      verdict = runner.call(
+        check,
+        viewOfCluster({ ...cluster, ...(groups && { groups }), ...(roles && withRoles(roles, cluster.up)) }),
+      );
     }, 0);
     return failure?.detail ?? verdict;
   };
@@ -49,7 +56,9 @@ export function modelled<State, Message, Stored, History>(
         const verdict = verdictIn(world);
         if (verdict === true) return undefined;
         const states = world.nodes.flatMap(({ node, state }) =>
-          state === undefined ? [`node ${node} is down`] : describeState(node, state),
+          state === undefined
+            ? [`${ofRoles(roles && roleNames(roles)).member(node)} is down`]
+            : describeState(node, state),
         );
         return {
           property: name,

@@ -7,7 +7,8 @@ import { LASTING_FAULTS, type LastingFault } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { checkShape, describeProblem, type Shape } from '../scenario/shape.js';
 import { keepToLinks } from './assumed-links.js';
-import { groupsOf, isWithin, minorityOf, takeWithin, type Groups } from './node-groups.js';
+import { groupsOf, isWithin, minorityOf, takeWithin } from './node-groups.js';
+import { nodesOf, roleOf, type DiskLoss, type Roles } from './roles.js';
 import { inDrawnOrder } from './storm.js';
 import { TOPOLOGIES, type Topology } from './topology.js';
 
@@ -21,7 +22,8 @@ export interface Assumptions {
   readonly maxClockErrorMs?: number;
   /**
    * The nodes of each group that needs a majority of its own, such as `[[1, 2, 3], [4, 5, 6]]` for two shards, or a function of the
-   * number of nodes. `maxDown`, each majority and minority below, and `leads` then apply to each group. Default: one group of all nodes.
+   * number of nodes. `maxDown`, each majority and minority below, and `leads` then apply to each group. Default: one group for each
+   * role, or one of all nodes. Without `groups`, `maxDown` counts the nodes of all roles together.
    */
   readonly groups?: readonly (readonly number[])[] | ((nodes: number) => readonly (readonly number[])[]);
   /**
@@ -55,13 +57,15 @@ export interface Assumptions {
   readonly linkMs?: number;
   /** The nodes to which a node may send. A message to another one fails the run. Default: all. */
   readonly topology?: Topology;
+  /** `defineSystem` sets this from `roles`. @internal */
+  readonly roles?: Roles;
 }
 
 const MAX_LINK_MS = 60_000;
 
 const ANYTHING: Shape = { type: 'anything', about: '' };
 
-const FIELDS: Readonly<Record<keyof Assumptions, Shape>> = {
+const FIELDS: Readonly<Record<Exclude<keyof Assumptions, 'roles'>, Shape>> = {
   clockDriftPercent: ANYTHING,
   clockJumps: { type: 'choice', about: 'It says which clocks may jump.', of: ['none', 'wall', 'any'] },
   maxClockErrorMs: {
@@ -137,16 +141,29 @@ export function problemWithAssumptions(assumes: Assumptions): string | undefined
   return undefined;
 }
 
-/** How many nodes may be down in a group of this size. */
-export function maxDownOf({ maxDown }: Assumptions, size: number): number {
-  return maxDown === 'minority' ? minorityOf(size) : Math.min(maxDown ?? size, size);
+/** At most `most` of the nodes `among` may be down at once. */
+export interface LimitOnDown {
+  readonly among: readonly number[];
+  readonly most: number;
 }
 
-/** The limits of the groups that may not be down as a whole. */
-export function limitsOnDown(assumes: Assumptions, nodes: number): readonly number[] {
-  return groupsOf(assumes, nodes)
-    .filter(({ length }) => maxDownOf(assumes, length) < length)
-    .map(({ length }) => maxDownOf(assumes, length));
+/** The limits of the groups and roles that may not be down as a whole. */
+export function limitsOnDown(
+  { groups, roles = [], maxDown }: Assumptions,
+  nodes: number,
+): readonly LimitOnDown[] {
+  const limitOf = (among: readonly number[], limit: Assumptions['maxDown'] = among.length): LimitOnDown => ({
+    among,
+    most: limit === 'minority' ? minorityOf(among.length) : limit,
+  });
+  return [
+    ...groupsOf({ groups }, nodes).map((group) => limitOf(group, maxDown)),
+    ...roles.map((role) => limitOf(nodesOf(role, nodes), role.maxDown)),
+  ].filter(({ among, most }) => most < among.length);
+}
+
+export function mayBeDown(limits: readonly LimitOnDown[], down: readonly number[]): boolean {
+  return limits.every(({ among, most }) => among.filter((node) => down.includes(node)).length <= most);
 }
 
 /** How many nodes of a group of this size may lose their disks. */
@@ -212,11 +229,31 @@ function leavingMinorityFree(
   assumes: Assumptions,
   paceMs: number,
 ): Partial<Pick<Scenario, 'calm' | 'minimumMs'>> {
-  if (groupsOf(assumes, nodes).some(({ length }) => maxDownOf(assumes, length) < minorityOf(length)))
+  const groups = groupsOf(assumes, nodes);
+  const leftFaulty = (among: readonly number[]): number => {
+    if (groups.some((group) => group.join() === among.join())) return minorityOf(among.length);
+    const shares = groups.map((group) =>
+      Math.min(minorityOf(group.length), group.filter((node) => among.includes(node)).length),
+    );
+    return shares.reduce((sum, share) => sum + share, 0);
+  };
+  if (limitsOnDown(assumes, nodes).some(({ among, most }) => most < leftFaulty(among)))
     return { calm: { ...calm, heal: 'all' } };
   const atMs = calm.atMs + RECOVERY_PACES * paceMs;
   return { calm: { ...calm, atMs }, minimumMs: atMs };
 }
+
+/** How the disk of this node may come back. */
+export function diskLossOf({ roles, disks = 'kept' }: Assumptions, node: number): DiskLoss {
+  return roleOf(roles, node)?.disks ?? disks;
+}
+
+const SWAPS: Readonly<Record<DiskLoss, readonly ('empty' | 'older copy')[]>> = {
+  kept: [],
+  empty: ['empty'],
+  older: ['older copy'],
+  'empty or older': ['empty', 'older copy'],
+};
 
 /** Adds restarts with an empty or older disk, if the system allows them. They always hit the same minority of each group. */
 export function withDiskSwaps<Settings>(
@@ -225,18 +262,18 @@ export function withDiskSwaps<Settings>(
   paceMs: number,
 ): Scenario<Settings> {
   const { seed, nodes, calm } = scenario;
-  const { disks = 'kept' } = assumes;
-  if (disks === 'kept') return scenario;
+  if (
+    (assumes.roles ?? [{ disks: undefined }]).every(
+      ({ disks = assumes.disks }) => (disks ?? 'kept') === 'kept',
+    )
+  )
+    return scenario;
   const stream = streamOf(seed, 'fault', 'disk swaps');
   const affected = takeWithin(
     groupsOf(assumes, nodes),
-    inDrawnOrder(stream, 0, nodes),
+    inDrawnOrder(stream, 0, nodes).filter((node) => diskLossOf(assumes, node) !== 'kept'),
     maxLostDisks,
   ).toSorted((a, b) => a - b);
-  const kinds = [
-    ...(disks === 'older' ? [] : (['empty'] as const)),
-    ...(disks === 'empty' ? [] : (['older copy'] as const)),
-  ];
   const swaps = Array.from(
     { length: drawBetween(stream, 0, 1 + Math.floor(calm.atMs / (4 * paceMs)), 0, 1) },
     (_, i): Fault => ({
@@ -244,7 +281,7 @@ export function withDiskSwaps<Settings>(
       atMs: drawBelow(stream, calm.atMs, i, 2),
       downMs: drawLogarithmic(stream, 1, 2 * paceMs, i, 3),
       node: drawOne(stream, affected, i, 4),
-      disk: drawOne(stream, kinds, i, 5),
+      disk: drawOne(stream, SWAPS[diskLossOf(assumes, drawOne(stream, affected, i, 4))], i, 5),
       ageMs: drawLogarithmic(stream, Math.ceil(paceMs / 8), 4 * paceMs, i, 6),
     }),
   );
@@ -257,6 +294,9 @@ export function withDiskSwaps<Settings>(
  */
 export function losesMinority({ nodes, faults }: Scenario, assumes: Assumptions = {}): boolean {
   const affected = faults.flatMap((fault) => (fault.type === 'SwapDisk' ? [fault.node] : []));
+  const fitsRole = (fault: Fault): boolean =>
+    fault.type !== 'SwapDisk' || SWAPS[diskLossOf(assumes, fault.node)].some((disk) => disk === fault.disk);
+  if (assumes.roles !== undefined && !faults.every(fitsRole)) return false;
   return isWithin(groupsOf(assumes, nodes), [...affected, ...destroyed(faults)], maxLostDisks);
 }
 
@@ -270,17 +310,17 @@ export function limitDown<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   assumes: Assumptions,
   paceMs: number,
-  recovered?: (state: S) => boolean,
+  recovered?: (state: S, node: number) => boolean,
 ): ((node: number) => void) | undefined {
-  if (limitsOnDown(assumes, world.nodes.length).length === 0) return undefined;
-  const groups: Groups = groupsOf(assumes, world.nodes.length);
+  const limits = limitsOnDown(assumes, world.nodes.length);
+  if (limits.length === 0) return undefined;
   /** For each node that a fault has stopped: the time until which it counts as down. */
   const downUntilUs = new Map<number, number>();
   const { calm } = world.settings;
   const lastUs = calm?.heal === 'quorum' ? (calm.atMs - RECOVERY_PACES * paceMs) * 1_000 : Infinity;
   const isRecovering = (node: number): boolean => {
     const { state } = nodeOf(world, node);
-    return recovered !== undefined && (state === undefined || !recovered(state));
+    return recovered !== undefined && (state === undefined || !recovered(state, node));
   };
   world.hasRecoveringNode = () =>
     [...downUntilUs.keys()].some((node) => nodeOf(world, node).refuses === undefined && isRecovering(node));
@@ -289,7 +329,7 @@ export function limitDown<S, M, Q, A, D>(
       ([other, untilUs]) => other !== node && (untilUs > world.nowUs || isRecovering(other)),
     );
     const down = [node, ...others.map(([other]) => other)];
-    if (!isWithin(groups, down, (size) => maxDownOf(assumes, size)) || world.nowUs > lastUs) return false;
+    if (!mayBeDown(limits, down) || world.nowUs > lastUs) return false;
     if (how !== 'only asks') downUntilUs.set(node, Infinity);
     return true;
   };

@@ -21,7 +21,7 @@ import { isInGroup } from './node-groups.js';
 import type { Operator } from './operator.js';
 
 /** Says whether a node in this state leads a group, so that faults can target leaders. */
-export type LeaderOf<State> = (state: State, group: number) => boolean;
+export type LeaderOf<State> = (state: State, group: number, node: number) => boolean;
 
 const MS = 1_000;
 
@@ -492,6 +492,6 @@ function resolve<S, M, Q, A, D>(
   if ('node' in target) return nodeId(target.node);
   const group = target.leaderOf;
   return world.nodes.find(
-    ({ id, state }) => isInGroup(world.groups, group, id) && state !== undefined && leads(state, group),
+    ({ id, state }) => isInGroup(world.groups, group, id) && state !== undefined && leads(state, group, id),
   )?.id;
 }

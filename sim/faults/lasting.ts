@@ -22,15 +22,16 @@ const ALL = 1_000_000;
 /** Returns the function that ends the condition. Undefined if the system does not allow it now, and nothing has changed. */
 export function beginCondition<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
-  { condition, aim }: LastingSettings,
-  leads: (state: S, group: number) => boolean,
+  { condition, aim, restarts }: LastingSettings,
+  leads: (state: S, group: number, node: number) => boolean,
 ): (() => void) | undefined {
   assert(
     world.calm && world.lasting === undefined,
     () => 'a lasting condition begins once, after the faults',
   );
   const { group, candidates } = drawGroup(world);
-  const isLeader = ({ state }: SimNode<S, M, Q, A, D>): boolean => state !== undefined && leads(state, group);
+  const isLeader = ({ id, state }: SimNode<S, M, Q, A, D>): boolean =>
+    state !== undefined && leads(state, group, id);
   const count = !isFault(condition) ? 0 : isOfLink(condition) ? 2 : 1;
   const victims = inOrderOfAim(world, candidates, aim, isLeader).slice(0, count);
   if (victims.length < count) return undefined;
@@ -52,6 +53,17 @@ export function beginCondition<S, M, Q, A, D>(
   world.lasting = record;
   countEffect(world.felt, `${name}${INJECTED}`);
   countEffect(world.felt, name);
+  const restarted = inOrderOfAim(
+    world,
+    restarts !== true ? [] : candidates.length > 0 ? candidates : nodesInUse(world),
+    'follower',
+    isLeader,
+  ).find(({ id }) => world.mayStop?.(id) !== false);
+  if (restarted !== undefined) {
+    countEffect(world.felt, 'restart under load');
+    crashNode(world, restarted.id);
+    callAt(world, world.nowUs + MS, () => startNode(world, restarted.id));
+  }
   const undo = victim === undefined ? undefined : afflict(world, condition, victim, victims[1]);
   return () => {
     world.lasting = { ...record, untilUs: world.nowUs };

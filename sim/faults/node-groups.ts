@@ -1,27 +1,49 @@
 /**
  * The groups of a system's nodes, such as its shards. Each group needs a majority of its own, so every limit on faults that speaks
- * of a minority holds in each group. A system that names no groups has one, with all nodes.
+ * of a minority holds in each group. A system that names no groups has one for each role, or else one with all nodes.
  */
 
 import { inWords } from '../world/authored.js';
+import { nodesOf, type Roles } from './roles.js';
 
 /** The nodes of each group. The groups are numbered from 1, and may overlap. */
 export type Groups = readonly (readonly number[])[];
 
 interface WithGroups {
   readonly groups?: Groups | ((nodes: number) => Groups) | undefined;
+  readonly roles?: Roles | undefined;
+}
+
+export function hasGroups({ groups, roles }: WithGroups): boolean {
+  return (groups ?? roles) !== undefined;
 }
 
 /** @throws TypeError if the groups do not fit this number of nodes. */
-export function groupsOf({ groups }: WithGroups, nodes: number): Groups {
+export function groupsOf({ groups, roles }: WithGroups, nodes: number): Groups {
   const all = Array.from({ length: nodes }, (_, i) => i + 1);
-  if (groups === undefined) return [all];
+  if (groups === undefined) return roles === undefined ? [all] : groupsOfRoles(roles, nodes);
   const given: unknown = typeof groups === 'function' ? groups(nodes) : groups;
   const problem = problemWithGroups(given, all);
   if (problem === undefined) return given as Groups;
   const remedy =
     typeof groups === 'function' ? '' : ' For several sizes, give a function of the number of nodes.';
   throw new TypeError(`assumes.groups is ${inWords(given)} for ${nodes} nodes, but ${problem}.${remedy}`);
+}
+
+/** The roles that may lead come first. Each node of a role that is never down is a group of its own, so it is always needed. */
+function groupsOfRoles(roles: Roles, size: number): Groups {
+  return roles
+    .toSorted((a, b) => Number(b.mayLead) - Number(a.mayLead))
+    .flatMap((role) =>
+      role.maxDown === 0 ? nodesOf(role, size).map((node) => [node]) : [nodesOf(role, size)],
+    );
+}
+
+/** How many groups may have a leader, in a system that has leaders. They are the first ones. */
+export function countLedGroups(assumes: WithGroups, nodes: number): number {
+  const { groups, roles } = assumes;
+  const led = groups === undefined ? roles?.filter(({ mayLead }) => mayLead) : roles;
+  return groupsOf({ groups, roles: led }, nodes).length;
 }
 
 function problemWithGroups(given: unknown, all: readonly number[]): string | undefined {

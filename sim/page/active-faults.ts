@@ -78,7 +78,7 @@ function targetNode(timeline: Timeline, target: Target, atMs: number): number | 
     return (
       isInGroup(groups, target.leaderOf, node) &&
       state !== undefined &&
-      timeline.subject.leads(state, target.leaderOf)
+      timeline.subject.leads(state, target.leaderOf, node)
     );
   });
 }

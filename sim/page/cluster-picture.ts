@@ -90,10 +90,10 @@ function nodePicture(
   const isDown = 'crash' in last.line;
   const state = isDown ? last.before : last.after;
   try {
-    const { role, facts, log } = drawingOf(subject, state, group);
+    const { role, facts, log } = drawingOf(subject, state, group, node);
     const before =
       last.line.n === n && !isDown && last.before !== undefined
-        ? drawingOf(subject, last.before, group)
+        ? drawingOf(subject, last.before, group, node)
         : undefined;
     const changed = Object.keys(facts).filter(
       (name) => before !== undefined && before.facts[name] !== facts[name],
@@ -121,13 +121,18 @@ function nodePicture(
 }
 
 /** Parts of the drawing that the system's author does not supply are derived from the fields of the state. */
-export function drawingOf(subject: TraceSubject, state: unknown, group: number): Required<Drawing> {
-  const drawn = subject.draw?.(state, group) ?? {};
+export function drawingOf(
+  subject: TraceSubject,
+  state: unknown,
+  group: number,
+  node: number,
+): Required<Drawing> {
+  const drawn = subject.draw?.(state, group, node) ?? {};
   const fields = drawn.facts === undefined || drawn.role === undefined ? fieldsOf(subject, state) : [];
   const words = fields.filter((field): field is [string, string] => typeof field[1] === 'string');
   const [field, named] =
     words.find(([name]) => name === 'role') ?? words.find(([, word]) => ROLES.test(word)) ?? [];
-  const role = drawn.role ?? named ?? (subject.leads(state, group) ? 'leader' : 'up');
+  const role = drawn.role ?? named ?? (subject.leads(state, group, node) ? 'leader' : 'up');
   const facts =
     drawn.facts ??
     Object.fromEntries(fieldTexts(subject, state).filter(([name]) => name !== field || named !== role));

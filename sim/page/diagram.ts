@@ -40,7 +40,7 @@ export function diagramAround(record: RunRecord, n: number, group: number): Diag
     arrows: [...arrows.values()],
     events: lines.map((line) => {
       const after = moments[line.n - 1]?.after;
-      const turn = after !== undefined && subject.leads(after, group) ? 'lead' : 'turn';
+      const turn = after !== undefined && subject.leads(after, group, line.node) ? 'lead' : 'turn';
       return {
         n: line.n,
         node: line.node,

@@ -157,7 +157,7 @@ function marksOf(subject: TraceSubject, { line, before, after }: Moment): readon
     return [{ n, atUs, type: 'start', text: `${say.member(node)} ${line.says ?? 'starts'}` }];
   return subject
     .groupsOf(after)
-    .filter((group) => subject.leads(after, group) && !subject.leads(before, group))
+    .filter((group) => subject.leads(after, group, node) && !subject.leads(before, group, node))
     .map((group) => ({ n, atUs, type: 'leader', text: `${say.member(node)} leads group ${group}` }));
 }
 

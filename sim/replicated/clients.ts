@@ -8,7 +8,8 @@ import type { Answer, ReadRequest, Request } from '../../core/replicated/protoco
 import { tagOf } from '../../core/replicated/watches.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { ClientContext } from '../workload/workload.js';
-import { drawCaller, drawCommands, drawnReads, drawRead, SEEDS } from './draw.js';
+import { SEEDS } from '../workload/arbitrary.js';
+import { drawCaller, drawCommands, drawnReads, drawRead } from './draw.js';
 import { livingCopy } from './living.js';
 import { withoutClocks } from './model.js';
 import { stateAt, type Oracle } from './oracle.js';

@@ -24,6 +24,7 @@ import { formOf } from '../system/form-of.js';
 import { plainSubject } from '../system/plain-subject.js';
 import { SIZED_STORM, type WithSizedStorm } from '../system/storms.js';
 import type { HintedSystem } from '../system/system.js';
+import { SEEDS } from '../workload/arbitrary.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { replicatedAbstraction } from './abstraction.js';
 import {
@@ -34,7 +35,7 @@ import {
   type ReplicatedDefinition,
   type TestedCode,
 } from './definition.js';
-import { drawCommand, drawnReads, SEEDS } from './draw.js';
+import { drawCommand, drawnReads } from './draw.js';
 import { earlierVersions, versionsOfRun } from './history.js';
 import { beginReplicated } from './hooks.js';
 import { withCurrentSettings } from './migrations/scenario.js';

@@ -1,14 +1,11 @@
 /** Draws commands and reads from the user's generators. */
 
-import { sample } from 'fast-check';
-import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import type { Caller } from '../../core/machine/caller.js';
 import type { OpenState } from '../../core/replicated/contents.js';
 import { thawedCopy } from '../system/freeze.js';
+import { drawValues, isArbitrary } from '../workload/arbitrary.js';
 import { callAuthored } from '../world/authored.js';
 import type { AnyDefinition, TestedCode } from './definition.js';
-
-export const SEEDS = 0x4000_0000;
 
 const CALLERS: readonly (Caller | undefined)[] = [undefined, { user: 'ada' }, { user: 'bob' }];
 
@@ -22,11 +19,9 @@ function drawFrom(
 ): readonly unknown[] {
   return callAuthored(what, () => {
     const arbitrary = typeof generator === 'function' ? generator(open()) : generator;
-    if (typeof arbitrary?.generate !== 'function')
+    if (!isArbitrary(arbitrary))
       throw new Error('it must give an arbitrary of fast-check, such as fc.record({ … })');
-    return sample(arbitrary, { seed, numRuns: count }).map((value) =>
-      readValue(writeValue(value, 'its value')),
-    );
+    return drawValues(arbitrary, seed, count);
   });
 }
 

@@ -3,7 +3,7 @@
  * about links, and `World.mayStop` enforces `maxDown`.
  */
 
-import { maxLostDisks, type Assumptions } from '../faults/assumptions.js';
+import { diskLossOf, maxLostDisks, type Assumptions } from '../faults/assumptions.js';
 import { groupsOf, isWithin } from '../faults/node-groups.js';
 import type { ClockChange, ScheduledStep } from '../scenario/schedule.js';
 
@@ -17,7 +17,7 @@ export function allowsStep(
   if (step.type === 'Clock') return allowsClockChange(assumes, step);
   if (step.type !== 'SwapDisk') return true;
   const isMinority = isWithin(groupsOf(assumes, nodes), [...swapped, step.node], maxLostDisks);
-  return isMinority && assumes.disks?.includes(step.undone === undefined ? 'empty' : 'older') === true;
+  return isMinority && diskLossOf(assumes, step.node).includes(step.undone === undefined ? 'empty' : 'older');
 }
 
 function allowsClockChange(

@@ -12,18 +12,19 @@ interface Described {
 
 export function describeChanges(
   subject: TraceSubject,
+  node: number,
   before: unknown,
   after: unknown,
   changes: readonly StateChange[],
 ): Described {
   if (before === undefined || after === undefined) return { rest: changes };
-  const words = subject.stateInWords?.(after);
-  if (words === undefined || words === subject.stateInWords?.(before)) return { rest: changes };
+  const words = subject.stateInWords?.(after, node);
+  if (words === undefined || words === subject.stateInWords?.(before, node)) return { rest: changes };
   const isInWords = ({ keys, how }: StateChange): boolean => {
     // The text of `describe.state` shows only the new state, so removals, decreases and duplicates are always listed separately.
     if (how === 'loses' || how === 'falls' || how === 'repeats') return false;
     try {
-      return subject.stateInWords?.(undone(before, after, keys)) !== words;
+      return subject.stateInWords?.(undone(before, after, keys), node) !== words;
     } catch {
       // The author's function may throw for this mixed state, which no real step produces.
       return false;

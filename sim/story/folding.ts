@@ -110,7 +110,9 @@ export function knownKinds(
     const isKnown = inputs.every((input) => firsts.has(input)) && !origins.includes(0);
     const keepsRole =
       'turn' in line &&
-      subject.groupsOf(after).every((group) => subject.leads(before, group) === subject.leads(after, group));
+      subject
+        .groupsOf(after)
+        .every((group) => subject.leads(before, group, line.node) === subject.leads(after, group, line.node));
     if (isKnown && keepsRole && line.at >= calmUs && !needed.includes(line.n))
       folds.set(line.n, Math.max(...origins));
     else

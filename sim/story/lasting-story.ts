@@ -99,9 +99,9 @@ function kindsOf(subject: TraceSubject, moments: readonly Moment[]): readonly Ki
 }
 
 /** The groups that the node begins (`+1`) or ceases (`-1`) to lead in this step. */
-function leadershipOf(subject: TraceSubject, { before, after }: Moment): string {
+function leadershipOf(subject: TraceSubject, { line, before, after }: Moment): string {
   const leads = (state: unknown, group: number): boolean =>
-    state !== undefined && subject.leads(state, group);
+    state !== undefined && subject.leads(state, group, line.node);
   const state = after ?? before;
   return (state === undefined ? [] : [...new Set([1, ...subject.groupsOf(state)])])
     .filter((group) => leads(before, group) !== leads(after, group))

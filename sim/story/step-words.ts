@@ -1,5 +1,6 @@
 /** Describes a step of a machine: its inputs, the changes of its state, and its writes, answers and messages. */
 
+import { wordingOf } from '../system/form-of.js';
 import { briefData, briefFor } from '../system/plain-subject.js';
 import { actorsOf } from '../system/timers.js';
 import { BARE, briefEffect, briefEvent, briefInput, briefMessage } from '../trace/brief-words.js';
@@ -51,7 +52,7 @@ export function stepEntries(
         findCauses(timeline).ofEvents[n - 1]?.flatMap((cause) => (cause.type === 'Sent' ? cause.n : [])) ??
         [],
       ...(step.synced && { syncStep: step.synced.line.n }),
-      ...entryAt(at, n, `node ${node}`, parts),
+      ...entryAt(at, n, wordingOf(timeline.subject).member(node), parts),
     };
   });
 }
@@ -96,7 +97,7 @@ export function thrownEntries({ subject, trace }: Timeline, { thrown }: RunFacts
   const parts = inputs.length === 0 ? ['starts'] : inputs;
   return [
     {
-      ...entryAt(trace.header.failure?.atUs ?? 0, Infinity, `node ${thrown.node}`, parts),
+      ...entryAt(trace.header.failure?.atUs ?? 0, Infinity, wordingOf(subject).member(thrown.node), parts),
       mark: 'this step fails',
     },
   ];
@@ -158,6 +159,7 @@ function formatChanges(timeline: Timeline, { moment, changes }: StoryStep): read
   const { line, after } = moment;
   const { words, rest } = describeChanges(
     timeline.subject,
+    line.node,
     stateBefore(timeline, line.node, line.n),
     after,
     changes,

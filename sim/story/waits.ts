@@ -1,6 +1,7 @@
 /** Lists the operations and nodes that still wait at the end of a stalled run, and what they wait for. */
 
 import { formOfSubject } from '../system/form-of.js';
+import { wordingOf } from '../system/form-of.js';
 import { timersIn } from '../system/timers.js';
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
 import type { Failure } from '../world/state.js';
@@ -48,7 +49,7 @@ function ofNode(
   repeats: readonly Entry[] | undefined,
   endUs: number,
 ): readonly string[] {
-  const who = `node ${node}`;
+  const who = wordingOf(timeline.subject).member(node);
   const own = (timeline.linesOf.get(node) ?? []).map((n) => momentAt(timeline, n));
   const last = own.at(-1);
   if (last === undefined) return [];
@@ -67,7 +68,7 @@ function ofNode(
     );
   const awaited =
     timers.length > 0 ? `waits for ${describeTimers(timers)}` : hasTimer ? 'has a timer' : 'has no timer';
-  const state = timeline.subject.stateInWords?.(last.after);
+  const state = timeline.subject.stateInWords?.(last.after, node);
   return [
     ...(state === undefined ? [] : [`${who} is: ${state}`]),
     ...(open.length === 0

@@ -3,8 +3,7 @@
  * sweep refutes it: see `Outcome.doubts`.
  */
 
-import { maxDownOf, type Assumptions } from '../faults/assumptions.js';
-import { groupsOf } from '../faults/node-groups.js';
+import { limitsOnDown, mayBeDown, type Assumptions } from '../faults/assumptions.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { Outcome } from './outcome.js';
 
@@ -47,12 +46,13 @@ export class MachineBreadth {
   outcome(isJudged: boolean | undefined): Outcome {
     const { nodes } = this.scenario;
     const { clockJumps, maxClockErrorMs, linksLose, linkMs } = this.assumes;
+    const limits = limitsOnDown(this.assumes, nodes);
     const hasJumps = clockJumps !== 'none' && maxClockErrorMs === undefined;
     return {
       doubts: {
         [ONE_NODE]: Number(nodes > 1),
         [NO_CRASH]: Number(
-          groupsOf(this.assumes, nodes).some(({ length }) => maxDownOf(this.assumes, length) > 0),
+          Array.from({ length: nodes }, (_, i) => mayBeDown(limits, [i + 1])).includes(true),
         ),
         ...(this.#hasTimer && { [SLOW_TIMERS]: Number(this.#hasQuickTimer) }),
         ...(isJudged !== undefined && { [NO_PROPERTY]: Number(isJudged) }),

@@ -27,12 +27,12 @@ export function chooseVariant<Settings, S, M, Q, A, D>(
     (storm: (seed: number) => Scenario<Settings>) =>
     (seed: number): Scenario<Settings> => ({ ...storm(seed), variant });
   const { profiles } = system;
-  const { flavours, sweepStorm } = formOf(system).sweeping;
+  const { flavours, sweepStorm, extraProfiles } = formOf(system).sweeping;
   const storm = of((seed) => system.storm(seed));
   return {
     ...system,
     storm,
-    ...(sweepStorm && withSweepStorm(storm, of(sweepStorm))),
+    ...(sweepStorm && withSweepStorm(storm, of(sweepStorm), extraProfiles)),
     ...(flavours && { flavours: flavours.map(of) }),
     ...(profiles && {
       profiles: profiles.map((profile) => ({ ...profile, storm: of((seed) => profile.storm(seed)) })),

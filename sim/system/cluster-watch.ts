@@ -1,6 +1,7 @@
 /** Follows a run, and shows its cluster as properties see it: the states, the faults, the writes and the sent messages. */
 
 import { joinLists } from '../../core/machine/list-records.js';
+import { byRole, roleOf, type Roles } from '../faults/roles.js';
 import { readDisk } from '../world/disk.js';
 import { healedNodes, type SimNode, type World } from '../world/state.js';
 import type { View } from './check-runner.js';
@@ -64,11 +65,13 @@ export class ClusterWatch<S, M, Q, A, D> {
   clusterOf(world: World<S, M, Q, A, D>, writes: readonly WriteProgress[] = []): Cluster<S, D> {
     const faults = this.#faults?.now() ?? [];
     const healed = world.calm ? healedNodes(world) : world.nodes;
+    const up = world.nodes
+      .filter(({ state }) => state !== undefined)
+      .map((node) => memberOf(node, writes[node.id]));
     return {
       nowMs: Math.floor(world.nowUs / 1_000),
-      up: world.nodes
-        .filter(({ state }) => state !== undefined)
-        .map((node) => memberOf(node, writes[node.id])),
+      up,
+      ...(world.roles && withRoles(world.roles, up)),
       size: world.nodes.length,
       healed: healed.map(({ id }) => id),
       ...(world.groups && { groups: world.groups }),
@@ -97,10 +100,19 @@ export function viewOfCluster<State, Stored>(
         healed: [...cluster.healed],
         faults: [...cluster.faults],
         slow: [...cluster.slow],
+        ...(cluster.roles && {
+          roles: Object.fromEntries(Object.entries(cluster.roles).map(([name, up]) => [name, [...up]])),
+        }),
       };
       return kind === 'atEnd' ? [own, ...ofEnd()] : [own];
     },
   };
+}
+
+/** The parts of a cluster that a system with roles has. It marks each member. */
+export function withRoles<S, D>(roles: Roles, up: readonly Member<S, D>[]): Pick<Cluster<S, D>, 'roles'> {
+  for (const member of up) Object.assign(member, { role: roleOf(roles, member.id)?.name });
+  return { roles: byRole(roles, up) };
 }
 
 const PARAMETERS = ['cluster', 'history', 'costs'];

@@ -1,46 +1,47 @@
 /** Defines a system from a machine, the requests of its clients, and its properties. `sim/docs/own-machine.md` walks through an example. */
 
 import { dataCodec } from '../../core/data/codec.js';
-import type { Added } from '../../core/machine/added.js';
 import { withListsByEntry } from '../../core/machine/list-layout.js';
-import type { Machine } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { losesMinority, problemWithAssumptions, type Assumptions } from '../faults/assumptions.js';
-import { groupsOf } from '../faults/node-groups.js';
+import { groupsOf, hasGroups } from '../faults/node-groups.js';
+import { roleNames } from '../faults/roles.js';
 import { neighboursOf } from '../faults/topology.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
-import { plainSubject, type Description } from './plain-subject.js';
+import { plainSubject } from './plain-subject.js';
 import type { SystemSubject } from '../trace/subject.js';
-import { asWorkload, type ClientsOf } from '../workload/custom.js';
+import { asWorkload } from '../workload/custom.js';
 import type { Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
 import { streamOf } from '../world/chance.js';
 import { carrierOf, keepsPlainData, type Carrier, type Codec } from '../world/encoding.js';
 import type { MessageInfo } from '../world/network.js';
 import { PropertyBroken, type MachineOf } from '../world/state.js';
-import { failureOptionsOf, type FailureOptions } from './accept.js';
-import { problemWithLimits, type CostLimits } from './cost-limits.js';
+import { failureOptionsOf } from './accept.js';
+import { problemWithLimits } from './cost-limits.js';
 import { sizeOfData } from './costs.js';
 import { problemWithList, problemWithSystemFields } from './definition-checks.js';
+import type { Definition } from './definition.js';
 import { repeatedNames, withMistakes } from './definition-mistakes.js';
 import { createGuard, NO_COPIES, type Guard } from './guard.js';
 import { guardOutside } from './impurity.js';
 import { problemWithProgress } from './progress.js';
-import {
-  always,
-  atEnd,
-  checkOf,
-  eventually,
-  sometimes,
-  withProperties,
-  type PropertyMakers,
-} from './properties.js';
+import { always, atEnd, checkOf, eventually, sometimes, withProperties } from './properties.js';
 import type { Property } from './property.js';
+import { hasRoles, withoutRoles, type WithoutRoles } from './role-definition.js';
+import type { DefinitionWithRoles, SystemWithRoles } from './role-types.js';
 import { rulesFor } from './rules.js';
 import { createRunHooks, drawOperation } from './run-hooks.js';
-import { defaultStorm, profilesOf, sizedStorm, sweepStormOf, type StormPlan } from './storms.js';
+import {
+  defaultStorm,
+  extraProfilesOf,
+  profilesOf,
+  sizedStorm,
+  sweepStormOf,
+  type StormPlan,
+} from './storms.js';
 import { withSweepStorm } from './sweep-storm.js';
-import type { HintedSystem, System, Variant } from './system.js';
+import type { HintedSystem, System } from './system.js';
 import { createAnswerProbe } from './who-answers.js';
 
 /**
@@ -49,77 +50,10 @@ import { createAnswerProbe } from './who-answers.js';
  */
 const NO_PURITY_CHECKS = Symbol('no purity checks');
 
-/**
- * The argument of `defineSystem`. `Input` is the type of the operations in a history: the requests, or the operations of a
- * ready workload.
- */
-export interface Definition<
-  Settings,
-  State,
-  Message,
-  Request,
-  Answer,
-  Stored,
-  Input = Request,
-> extends FailureOptions {
-  readonly name: string;
-  /** The possible numbers of nodes. Every scenario has one of these, even after shrinking. */
-  readonly nodes: readonly number[];
-  /** Draws the settings of machines and clients for a seed: `below(name, n)` gives a whole number from [0, n). */
-  readonly settings: (below: (name: string, n: number) => number) => Settings;
-  /** The settings under `wavetank serve`. By default they are the result of `settings` when every draw is 0. */
-  readonly production?: Settings;
-  /** Builds the state machine of one node. `laterVersions` are newer versions of it, to which `Upgrade` faults switch single nodes. */
-  readonly machine: MachineMaker<Settings, State, Message, Request, Answer, Stored>;
-  readonly laterVersions?: readonly MachineMaker<Settings, State, Message, Request, Answer, Stored>[];
-  /** Other forms of the system by name, such as known bugs. `machine` is told which one runs. */
-  readonly variants?: Readonly<Record<string, Variant>>;
-  /** The assumptions of the system about clocks, disks and links. */
-  readonly assumes?: Assumptions;
-  /** Limits on the costs of runs without faults. A quarter of the seeds then have no faults. */
-  readonly atMost?: CostLimits;
-  /** Returns the system's properties. Its argument has `always`, `sometimes`, `eventually` and `atEnd`, typed for this system. */
-  readonly properties: (
-    make: PropertyMakers<State, Stored, Input, Answer>,
-  ) => readonly Property<State, Stored>[];
-  /** The reaction time of the system in milliseconds, such as its longest timeout. Faults last about this long. */
-  paceMs(settings: Settings): number;
-  /** The simulated clients; absent for none. */
-  readonly clients?: ClientsOf<Settings, Request, Answer>;
-  /** Instead of `clients`: a ready workload with its checker, one of `workloads`. */
-  readonly workload?: Workload<NoInfer<Settings>, Request, Answer, Input>;
-  /**
-   * Whether a node leads, for faults that aim at leaders; absent where nobody leads. With `assumes.groups`, it is asked for each group
-   * of the node, and gets that group's number from 1.
-   */
-  leads?(state: State, group?: number): boolean;
-  /** Whether a restarted node takes full part in the protocol again. Until it does, it counts as down for `assumes.maxDown`. */
-  recovered?(state: State): boolean;
-  readonly parcels?: MessageInfo;
-  /**
-   * The codecs that the host of this machine is given. Messages and stored records go through them, as on sockets and disks. Without
-   * them both must be plain data.
-   */
-  readonly messageCodec?: Codec<readonly Message[]>;
-  readonly storedCodec?: Codec<Stored>;
-  /** How traces, diagrams and the debugger describe messages and states. By default they show the value itself. */
-  readonly describe?: Description<State, Message, Request, Answer>;
-}
-
-type MachineMaker<Settings, State, Message, Request, Answer, Stored> = (
-  member: {
-    readonly node: NodeId;
-    /** How many nodes there are; they are numbered from 1. */
-    readonly nodes: number;
-    readonly settings: Settings;
-    /** The name of one of `variants`; undefined for the plain system. */
-    readonly variant?: string | undefined;
-  } & Added<{
-    /** The nodes to which this node may send: every other node, unless the system assumes a `topology`. */
-    readonly neighbours: readonly number[];
-  }>,
-) => Machine<State, Message, Request, Answer, Stored>;
-
+/** Makes a system whose nodes have roles, such as a master and its replicas. @throws TypeError that says what is wrong with the definition. */
+export function defineSystem<Settings, Name extends string, Given, Request, Answer, Input = Request>(
+  definition: DefinitionWithRoles<Settings, Name, Given, Request, Answer, Input>,
+): SystemWithRoles<Settings, Given, Request, Answer>;
 /**
  * Makes a system that `runSystem`, sweeps and the command line can try.
  *
@@ -127,16 +61,35 @@ type MachineMaker<Settings, State, Message, Request, Answer, Stored> = (
  */
 export function defineSystem<Settings, State, Message, Request, Answer, Stored, Input = Request>(
   definition: Definition<Settings, State, Message, Request, Answer, Stored, Input>,
+): System<Settings, State, Message, Request, Answer, Stored>;
+export function defineSystem(definition: object): object {
+  if (!hasRoles(definition)) return systemOf(definition as Parameters<typeof systemOf>[0]);
+  const ofRoles = withoutRoles(definition);
+  return { ...systemOf(ofRoles.plain, ofRoles), roles: definition.roles };
+}
+
+function systemOf<Settings, State, Message, Request, Answer, Stored, Input>(
+  definition: Definition<Settings, State, Message, Request, Answer, Stored, Input>,
+  ofRoles?: WithoutRoles,
 ): System<Settings, State, Message, Request, Answer, Stored> {
   const wrongField = problemWithSystemFields(definition);
   if (wrongField !== undefined) throw new TypeError(`defineSystem of "${definition?.name}": ${wrongField}`);
-  const { name, machine, laterVersions = [], parcels, variants, assumes = {}, atMost = {} } = definition;
+  const {
+    name,
+    machine,
+    laterVersions = [],
+    parcels,
+    variants,
+    assumes: given = {},
+    atMost = {},
+  } = definition;
+  const assumes: Assumptions = ofRoles === undefined ? given : { ...given, roles: ofRoles.roles };
   const problem =
     definition.clients !== undefined && definition.workload !== undefined
       ? 'it has both `clients` and `workload`. Keep one; a workload takes the options of clients too.'
-      : (problemWithAssumptions(assumes) ??
+      : (problemWithAssumptions(given) ??
         problemWithSizes(definition) ??
-        problemWithRecovered(definition) ??
+        problemWithRecovered(definition.recovered, assumes) ??
         problemWithProgress(assumes, definition.clients ?? definition.workload) ??
         problemWithLimits(definition.atMost, definition.clients ?? definition.workload));
   if (problem !== undefined) throw new TypeError(`defineSystem of "${name}": ${problem}`);
@@ -205,14 +158,19 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     paceMs: plan.paceMs,
     rules: rulesFor(plan, Object.keys(variants ?? {})),
     messageType: typeOf,
-    leads: (state, group) =>
-      assumes.groups === undefined
+    leads(state, group, node) {
+      if (ofRoles !== undefined)
+        return callAuthored('leads', () => ofRoles.leads(state, group, node)) === true;
+      return assumes.groups === undefined
         ? group === 1 && callAuthored('leads', () => definition.leads?.(state)) === true
-        : callAuthored('leads', () => definition.leads?.(state, group)) === true,
+        : callAuthored('leads', () => definition.leads?.(state, group)) === true;
+    },
     ...withSweepStorm(
       (seed) => defaultStorm(plan, seed),
       (seed, goals) => sweepStormOf(plan, seed, goals),
+      (seed, goals) => extraProfilesOf(plan, seed, goals),
     ),
+    hasBudget: true,
     profiles: profilesOf(plan),
     surround: guardOutside,
     deployment: {
@@ -221,6 +179,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
           ...memberOf(node, nodes),
           settings: definition.production ?? definition.settings(() => 0),
         }),
+      ...(ofRoles && { roleOf: ofRoles.roleIn }),
       messageCodec: definition.messageCodec ?? dataCodec(),
       storedCodec: definition.storedCodec ?? dataCodec(),
       mayAskAgain: workload?.mayAskAgain === true,
@@ -250,7 +209,10 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
           workload,
           ownJudge,
           assumes,
-          recovered: definition.recovered && ((state: State) => hasRecovered(definition, state)),
+          recovered:
+            definition.recovered &&
+            ((state: State, node: number) =>
+              hasRecovered(() => (ofRoles ? ofRoles.recovered(state, node) : definition.recovered?.(state)))),
           paceMs: paceOf(definition, scenario.settings),
           hasLeader: plan.hasLeader,
           typeOf,
@@ -264,12 +226,12 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
       ),
   };
   const subject: SystemSubject = {
-    ...plainSubject(plain, definition),
-    ...(assumes.groups && { nodesOfGroups: (nodes: number) => groupsOf(assumes, nodes) }),
+    ...plainSubject(plain, ofRoles ? { ...definition, roleNames: roleNames(ofRoles.roles) } : definition),
+    ...(hasGroups(assumes) && { nodesOfGroups: (nodes: number) => groupsOf(assumes, nodes) }),
   };
   const system = {
     ...plain,
-    machineCode: versions,
+    machineCode: ofRoles?.machineCode ?? versions,
     ownJudge,
     leftOutOfExploration: () =>
       Object.keys(atMost).map((limit) => ({
@@ -346,14 +308,9 @@ function problemWithSizes({
   }
 }
 
-function problemWithRecovered({
-  recovered,
-  assumes,
-}: {
-  readonly recovered?: unknown;
-  readonly assumes?: Assumptions;
-}): string | undefined {
-  if (recovered === undefined || assumes?.maxDown !== undefined) return undefined;
+function problemWithRecovered(recovered: unknown, assumes: Assumptions): string | undefined {
+  const hasLimit = [assumes, ...(assumes.roles ?? [])].some(({ maxDown }) => maxDown !== undefined);
+  if (recovered === undefined || hasLimit) return undefined;
   return "`recovered` has no effect without a limit on the nodes that are down. Add `assumes: { maxDown: 'minority' }`.";
 }
 
@@ -361,8 +318,8 @@ function problemWithRecovered({
  * Calls the user's `recovered`, and requires a boolean. A misspelt field gives undefined. If that counted as false, no node would
  * ever recover, and nearly all further crashes would be silently suppressed.
  */
-function hasRecovered<State>(definition: { recovered?(state: State): unknown }, state: State): boolean {
-  const result = callAuthored('recovered', () => definition.recovered?.(state));
+function hasRecovered(ask: () => unknown): boolean {
+  const result = callAuthored('recovered', ask);
   if (typeof result === 'boolean') return result;
   throw new PropertyBroken(AUTHORED, `recovered gives ${inWords(result)}, but must give true or false`);
 }

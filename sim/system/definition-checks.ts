@@ -3,7 +3,7 @@
  * users have none.
  */
 
-import { byName, CODEC, problemWithFields, withFields } from '../../core/machine/definition-fields.js';
+import { byName, CODEC, DRAWN, problemWithFields, withFields } from '../../core/machine/definition-fields.js';
 import { ANY, REQUIRED, type Known } from '../../core/machine/known-options.js';
 import { isPromise } from '../../core/machine/promise.js';
 import { FLAG, FUNCTION, NUMBER, oneOf, TEXT, type Check } from '../../core/machine/value-checks.js';
@@ -27,6 +27,7 @@ const LOAD: Known<Required<WorkloadSettings>> = {
   giveUpChance: NUMBER,
   skip: [TEXT],
   untilCalm: FLAG,
+  mayGoUnanswered: FLAG,
   beginMs: NUMBER,
   logins: NUMBER,
   burstsAtMs: [NUMBER],
@@ -77,6 +78,7 @@ const VARIANT: Check = (given, name) => TEXTS(given, name) ?? TEXT((given as Var
 const FIELDS = {
   name: TEXT,
   nodes: [NUMBER],
+  roles: ANY,
   settings: FUNCTION,
   production: ANY,
   machine: FUNCTION,
@@ -86,7 +88,7 @@ const FIELDS = {
   atMost: ANY,
   properties: ANY,
   paceMs: FUNCTION,
-  clients: withFields({ ...CLIENT_OPTIONS, ask: FUNCTION, [REQUIRED]: ['ask'] }),
+  clients: withFields({ ...CLIENT_OPTIONS, ask: DRAWN, [REQUIRED]: ['ask'] }),
   workload: withFields(WORKLOAD),
   leads: FUNCTION,
   recovered: FUNCTION,

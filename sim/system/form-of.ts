@@ -24,7 +24,14 @@ export interface SystemForm<Settings, S, M, Q, A, D> extends Form {
   >;
   readonly sweeping: Listed<
     ToolHints<Settings, S, M, Q, A, D>,
-    'sweepStorm' | 'flavours' | 'firstProfile' | 'withoutPurityChecks' | 'remarks' | 'machineCode'
+    | 'sweepStorm'
+    | 'extraProfiles'
+    | 'hasBudget'
+    | 'flavours'
+    | 'firstProfile'
+    | 'withoutPurityChecks'
+    | 'remarks'
+    | 'machineCode'
   > & {
     /** Whether steps call the user's code without a time limit of their own. */
     readonly timesSteps: boolean;
@@ -53,6 +60,8 @@ export function formOf<Settings, S, M, Q, A, D>(
     running: { timeLimit, isState, listenerOf, variables },
     sweeping: {
       sweepStorm: system.sweepStorm?.bind(system),
+      extraProfiles: system.extraProfiles?.bind(system),
+      hasBudget: system.hasBudget,
       withoutPurityChecks: system.withoutPurityChecks?.bind(system),
       remarks: system.remarks?.bind(system),
       flavours,

@@ -29,7 +29,7 @@ export const HOSTS_FORM: Form = {
 
   // A host names itself. Only the debugger needs its number.
   summaryOf: (subject, state) =>
-    subject.stateInWords === undefined ? undefined : [subject.stateInWords(state)],
+    subject.stateInWords === undefined ? undefined : [subject.stateInWords(state) ?? ''],
   exportedState: (n) => ({ event: n }),
   // The requests to a host come from the simulator, such as faults.
   isFromClient: () => false,

@@ -16,6 +16,7 @@ import { present } from '../../core/machine/assert.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { beginCondition } from '../faults/lasting.js';
 import { hasMajorities, isInGroup } from '../faults/node-groups.js';
+import { roleNames } from '../faults/roles.js';
 import {
   describeLasting,
   isFault,
@@ -25,7 +26,7 @@ import {
   type LastingSettings,
 } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
-import { OF_NODES } from '../scenario/wording.js';
+import { ofRoles } from '../scenario/wording.js';
 import { AUTHORED } from '../world/authored.js';
 import { callAt, healedNodes, nodeOf, nodesInUse, type Failure, type World } from '../world/state.js';
 import { firstUnaccepted } from './accept.js';
@@ -54,7 +55,7 @@ export interface PhaseSetup<S, M, Q, A, D> {
   readonly hooks: RunHooks<S, M, Q, A, D>;
   readonly own: LastingHooks;
   readonly context: ToolContext;
-  readonly leads: (state: S, group: number) => boolean;
+  readonly leads: (state: S, group: number, node: number) => boolean;
   /** Runs this scenario for its measurement. Absent in that run itself. */
   readonly runTwin: ((twin: Scenario) => Measured) | undefined;
 }
@@ -179,7 +180,7 @@ export class LastingPhase<S, M, Q, A, D> {
       const { state } = nodeOf(world, node);
       for (const group of own.groups)
         if (isInGroup(world.groups, group, node))
-          leaders.see(node, group, state !== undefined && leads(state, group));
+          leaders.see(node, group, state !== undefined && leads(state, group, node));
     };
     ids.forEach(seeLeaders);
     leaders.isCounting = true;
@@ -325,7 +326,10 @@ export class LastingPhase<S, M, Q, A, D> {
 
   #during(): string {
     const record = this.#record();
-    return record.condition.type === 'spike' ? '' : `while ${describeLasting(record, OF_NODES)}, `;
+    const { roles } = this.setup.world;
+    return record.condition.type === 'spike'
+      ? ''
+      : `while ${describeLasting(record, ofRoles(roles && roleNames(roles)))}, `;
   }
 
   /** Fails the run if there is a breach. Returns whether the run goes on. */

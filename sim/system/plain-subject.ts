@@ -7,6 +7,7 @@ import { fromBase64, toBase64 } from '../../core/data/base64.js';
 import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import type { HostEffect, HostEvent } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
+import { ofRoles } from '../scenario/wording.js';
 import type { AnyMachine } from '../trace/any-machine.js';
 import { describer } from '../trace/brief-words.js';
 import type { Drawing } from '../trace/drawing.js';
@@ -38,9 +39,16 @@ export interface Description<State, Message, Request, Answer> {
 
 export interface PlainSubjectSettings<State, Message, Request, Answer, Stored> {
   readonly describe?: Description<State, Message, Request, Answer>;
+  /** The role of each node, from node 1 on. `describe.state` and `describe.draw` then also get the node. @internal */
+  readonly roleNames?: readonly string[] | undefined;
   /** Codecs for messages and records that are not plain data. */
   readonly messageCodec?: Codec<readonly Message[]>;
   readonly storedCodec?: Codec<Stored>;
+}
+
+interface DescriptionOfNode<State> {
+  state?(state: State, node?: number): string | undefined;
+  draw?(state: State, node?: number): Drawing | undefined;
 }
 
 const MAX_STATE_CHARS = 600;
@@ -53,7 +61,9 @@ export function plainSubject<Settings, State, Message, Request, Answer, Stored>(
   >,
   settings: PlainSubjectSettings<State, Message, Request, Answer, Stored> = {},
 ): SystemSubject {
-  const { describe = {} } = settings;
+  const { describe = {}, roleNames: roles } = settings;
+  const { member } = ofRoles(roles);
+  const ofNode: DescriptionOfNode<State> = describe;
   const script = scriptOf(settings);
   const value = (any: unknown, brief?: Brief): string =>
     brief === undefined ? showData(any, MAX_VALUE_CHARS) : briefData(any, MAX_VALUE_CHARS, brief);
@@ -66,7 +76,7 @@ export function plainSubject<Settings, State, Message, Request, Answer, Stored>(
   const messageType = (message: Message): string =>
     describe.messageType?.(message) ?? typeOf(message) ?? system.parcels?.kindOf(message) ?? 'message';
   const describeState = (node: number, state: State): readonly string[] => [
-    `node ${node}: ${describe.state?.(state) ?? show(state, unfold, MAX_STATE_CHARS)}`,
+    `${member(node)}: ${ofNode.state?.(state, node) ?? show(state, unfold, MAX_STATE_CHARS)}`,
   ];
   return {
     ...createNotation(script),
@@ -76,7 +86,10 @@ export function plainSubject<Settings, State, Message, Request, Answer, Stored>(
         nodeId(node),
         version,
       ) as AnyMachine,
-    ...(describe.draw === undefined ? {} : { draw: (state: State) => describe.draw?.(state) ?? {} }),
+    ...(describe.draw === undefined
+      ? {}
+      : { draw: (state: State, _group, node) => ofNode.draw?.(state, node) ?? {} }),
+    ...(roles && { roles }),
     hashOf: (any) => fingerprint(any),
     describeEvent: describer((event: unknown, brief) =>
       formatEvent(words(brief), event as HostEvent<Message, Request, Stored>, brief?.isBare),
@@ -100,14 +113,14 @@ export function plainSubject<Settings, State, Message, Request, Answer, Stored>(
     describeCluster: (nodes, stateOf) =>
       nodes.flatMap((node) => {
         const state = stateOf(node) as State | undefined;
-        return state === undefined ? [`node ${node} is down`] : describeState(node, state);
+        return state === undefined ? [`${member(node)} is down`] : describeState(node, state);
       }),
     messageType,
     messageTypes: [],
     messageKey: (message) => script.writeMessage(message),
     fields: [],
     groupsOf: () => [1],
-    leads: (state: State, group) => system.leads(state, group),
+    leads: (state: State, group, node) => system.leads(state, group, node),
     wholePath: (path) => path,
     unfold,
     summarize: (node, state) => ({ node, state: asData(state) }),

@@ -1,5 +1,6 @@
 /** Calls the properties of one run. It judges invariants and coverage goals at each step, and leaves the end to `liveness.ts`. */
 
+import { roleNames } from '../faults/roles.js';
 import { PropertyBroken } from '../world/state.js';
 import { CheckRunner, type CheckResult, type View } from './check-runner.js';
 import type { Check, CheckKind } from './checks.js';
@@ -67,7 +68,8 @@ export class PropertyRun<S, M, Q, A, D> {
   /** The detail of a failure, which ends with the states of the nodes. The run's listener is told of it. */
   withStates(verdict: boolean | string, before = ''): string {
     const isText = typeof verdict === 'string';
-    const detail = before + (isText ? `${verdict}. ` : '') + quoteStates(this.watch.world?.nodes ?? []);
+    const { nodes = [], roles } = this.watch.world ?? {};
+    const detail = before + (isText ? `${verdict}. ` : '') + quoteStates(nodes, roles && roleNames(roles));
     const { listener } = this.context as ToolContext;
     listener?.explain({ detail, isOfUser: true, words: () => before + (isText ? verdict : '') });
     return detail;

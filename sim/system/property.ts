@@ -25,6 +25,8 @@ export interface Cluster<State, Stored> extends Added<{
   readonly healed: readonly NodeId[];
   /** The nodes of each group, if the system names groups. @internal */
   readonly groups?: readonly (readonly number[])[] | undefined;
+  /** See `ClusterOfRoles`. @internal */
+  readonly roles?: Readonly<Record<string, readonly Member<State, Stored>[]>>;
 }
 
 /** An active fault, as a property sees it. */

@@ -1,6 +1,6 @@
 /** How the scenarios of a system are checked. */
 
-import { groupsOf } from '../faults/node-groups.js';
+import { countLedGroups } from '../faults/node-groups.js';
 import { withoutLowDisk } from '../scenario/migrations/faults.js';
 import type { SystemRules, Systems } from '../scenario/schema.js';
 import type { StormPlan } from './storms.js';
@@ -21,15 +21,25 @@ export function rulesFor<Settings>(
 ): SystemRules {
   return {
     ...ANY,
-    groups: (_settings, nodes = Math.max(...sizes)) => (hasLeader ? groupsOf(assumes, nodes).length : 0),
+    groups: (_settings, nodes = Math.max(...sizes)) => (hasLeader ? countLedGroups(assumes, nodes) : 0),
     versions,
     variants,
     hasSchedules: true,
     hasLasting: true,
     hasArrivals: workload !== undefined,
     migrate: withoutLowDisk,
-    check: ({ faults }) =>
-      faults.flatMap(({ type }, i) =>
+    check: ({ faults, nodes }) => [
+      ...(assumes.roles === undefined || sizes.includes(nodes)
+        ? []
+        : [
+            {
+              path: 'nodes',
+              seen: String(nodes),
+              expected: [...new Set(sizes)].join(' or '),
+              advice: 'The counts of the roles give these sizes.',
+            },
+          ]),
+      ...faults.flatMap(({ type }, i) =>
         type === 'LowDisk'
           ? {
               path: `faults[${i}].type`,
@@ -39,6 +49,7 @@ export function rulesFor<Settings>(
             }
           : [],
       ),
+    ],
   };
 }
 

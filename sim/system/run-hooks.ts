@@ -4,7 +4,8 @@ import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { limitDown, type Assumptions } from '../faults/assumptions.js';
 import { demandsLaws } from '../faults/lasting-storms.js';
-import { groupsOf, type Groups } from '../faults/node-groups.js';
+import { countLedGroups, groupsOf, hasGroups, type Groups } from '../faults/node-groups.js';
+import { takesRequests, type Roles } from '../faults/roles.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import { scheduleClients } from '../schedule/clients.js';
 import { followSchedule } from '../schedule/follow.js';
@@ -32,7 +33,7 @@ export interface RunPlan<Settings, State, Request, Answer> {
   /** The judge of `clients` as its author wrote it. The workload's copy is a bound function, whose source cannot be read. */
   readonly ownJudge: unknown;
   readonly assumes: Assumptions;
-  readonly recovered: ((state: State) => boolean) | undefined;
+  readonly recovered: ((state: State, node: number) => boolean) | undefined;
   readonly paceMs: number;
   readonly hasLeader: boolean;
   readonly typeOf: (message: unknown) => string;
@@ -101,7 +102,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
   const groups = groupsOf(assumes, scenario.nodes);
   /** A group may serve only other nodes, as a controller does. It then owes the clients nothing. */
   const servesClients = (group: Groups[number]): boolean =>
-    group.some((node) => !probe().silent.includes(node));
+    group.some((node) => takesRequests(assumes.roles, node) && !probe().silent.includes(node));
   const judgeHistory = (): Judgement => {
     (context as ToolContext).inspector?.see({ name: 'clients.judge', parameters: ['history'] }, ownJudge, [
       history(),
@@ -128,7 +129,9 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
       promisesAnswers: () =>
         assumes.majorityAnswers === true ||
         (assumes.majorityProgresses === true && world?.lasting?.condition.type === 'down'),
-      groups: plan.hasLeader ? groups.map((_, i) => i + 1) : [],
+      groups: plan.hasLeader
+        ? groups.slice(0, countLedGroups(assumes, scenario.nodes)).map((_, i) => i + 1)
+        : [],
       clients: () => further,
       isSuccess: (operation) => workload?.isProgress === undefined || isProgress(workload, operation),
       describeWaiting: describe,
@@ -159,8 +162,8 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
         progress = checkProgress(opened, assumes, workload, () => clients, servesClients);
       const load = workload && {
         lacksProgress: (node: NodeId) => progress?.isLacking(node) === true,
-        ...(assumes.groups && { answeringGroups: () => groups.filter(servesClients) }),
-        ...loadOf(workload, scenario, everyOperation),
+        ...(hasGroups(assumes) && { answeringGroups: () => groups.filter(servesClients) }),
+        ...loadOf(workload, scenario, everyOperation, assumes.roles),
         ...(scenario.draws && { mustAnswer }),
         // The probe run of `who-answers.ts` skips the final reads. It already knows the silent nodes by then, and the reads could
         // go on until its very long time limit.
@@ -254,6 +257,7 @@ export function loadOf<Settings, Q, A>(
   workload: Workload<Settings, Q, A>,
   scenario: Scenario<Settings>,
   history: () => readonly Operation<unknown, A>[],
+  roles?: Roles,
 ): Load<Q, A, unknown, A> {
   const { settings } = scenario;
   const nodes = machinesOf(scenario);
@@ -261,7 +265,13 @@ export function loadOf<Settings, Q, A>(
     key: callAuthored('clients.key', () => workload.key?.(input) ?? ''),
     input,
   });
+  const firstAsked = roles?.find((role) => role.takesRequests)?.nodes[0] ?? 1;
   const asNode = (what: string, node: number): NodeId => {
+    if (!takesRequests(roles, node))
+      throw new PropertyBroken(
+        AUTHORED,
+        `${what} gives ${node}, but the role of that node has \`takesRequests: false\``,
+      );
     if (Number.isInteger(node) && node >= 1 && node <= nodes) return nodeId(node);
     throw new PropertyBroken(
       AUTHORED,
@@ -277,11 +287,14 @@ export function loadOf<Settings, Q, A>(
     toRequest: ({ input }) => callAuthored('the workload', () => workload.toRequest(input)),
     hear: (_, answer) =>
       callAuthored('clients.settles', () => workload.settles?.(answer) ?? true) ? answer : undefined,
-    node: (request, { number: client }, drawn) =>
-      asNode(
+    node(request, { number: client }, any) {
+      const drawn = takesRequests(roles, any) ? any : firstAsked;
+      return asNode(
         'clients.node',
         callAuthored('clients.node', () => workload.node?.(request, { client, drawn, nodes }) ?? drawn),
-      ),
+      );
+    },
+    withKey,
     redirect(answer) {
       const node = callAuthored('clients.redirect', () => workload.redirect?.(answer));
       return node === undefined ? undefined : asNode('clients.redirect', node);

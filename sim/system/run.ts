@@ -9,7 +9,7 @@
 import { mixNumber, mixWord } from '../../core/data/digest.js';
 import type { Machine } from '../../core/machine/machine.js';
 import { endFaults } from '../faults/calm.js';
-import { groupsOf } from '../faults/node-groups.js';
+import { groupsOf, hasGroups } from '../faults/node-groups.js';
 import type { ManualRequest } from '../scenario/intervention.js';
 import { createOperator } from '../faults/operator.js';
 import type { Decision, Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
@@ -121,7 +121,7 @@ export function runListened<Settings, State, Message, Request, Answer, Stored>(
         )
       : [];
     const report = findings.length === 0 ? plain : concluded({ ...plain, findings }, system.accept);
-    return isVacuous(report)
+    return isVacuous(report) && scenario.workload.mayGoUnanswered !== true
       ? withVacuity(report, runOnce(system, withoutFaults(scenario), { skipsCounts: true }))
       : report;
   };
@@ -288,7 +288,9 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   world.network.typeOf = system.messageType;
   world.reportSpace = hooks.reportSpace;
   world.passFault = hooks.passFault;
-  if (system.assumes?.groups !== undefined) world.groups = groupsOf(system.assumes, scenario.nodes);
+  const { assumes = {} } = system;
+  if (hasGroups(assumes)) world.groups = groupsOf(assumes, scenario.nodes);
+  world.roles = assumes.roles;
   world.hosts = system.rules?.hosts ?? [];
   // A program pays for its events on its own clock, where it can measure them.
   if (world.hosts.length > 0) for (const node of world.nodes) node.eventUs = 0;
@@ -296,7 +298,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     hooks.orders === undefined ? undefined : createOperator(world, hooks.orders, scenario.expect);
   if (scenario.schedule === undefined)
     for (const { id } of world.nodes) callAt(world, 0, () => startNode(world, id));
-  const leads = (state: State, group: number): boolean => system.leads(state, group);
+  const leads = (state: State, group: number, node: number): boolean => system.leads(state, group, node);
   scheduleFaults(world, scenario.faults, leads, operator);
   const { messageType } = system;
   const typeOf = messageType ?? world.network.parcels.kindOf;

@@ -1,6 +1,7 @@
 /** Draws the scenarios of a system that `defineSystem` made: its profiles, the default mix of those profiles, and the clients for each. */
 
 import { keepTo, withDiskSwaps, type Assumptions } from '../faults/assumptions.js';
+import { burstClients, BURSTS } from '../faults/bursts.js';
 import type { Fault } from '../scenario/fault.js';
 import type { Scenario, WorkloadSettings } from '../scenario/scenario.js';
 import { asStorm, STORM_KINDS, withLostWrites, type StormKind } from '../faults/storm-kinds.js';
@@ -13,12 +14,13 @@ import {
   withLasting,
   withSpike,
 } from '../faults/lasting-storms.js';
-import { groupsOf } from '../faults/node-groups.js';
+import { countLedGroups, groupsOf } from '../faults/node-groups.js';
 import { drawPaces, ORDER_STORMS, type OrderStorm, type Paces } from '../faults/order-storms.js';
 import { drawBelow, drawOne, streamOf } from '../world/chance.js';
 import { ALL_PROFILES } from './choose-profile.js';
 import { limitsIn, type CostLimits } from './cost-limits.js';
 import { ENOUGH_SEEDS } from './property.js';
+import type { ExtraProfile } from './sweep-storm.js';
 import type { Profile } from './system.js';
 
 /** The facts about a system that are needed to draw its scenarios. */
@@ -44,7 +46,9 @@ export interface StormPlan<Settings> {
   readonly workload: Partial<WorkloadSettings> | undefined;
 }
 
-type ProfileName = StormKind | keyof typeof ORDER_STORMS | keyof typeof GENERIC_PROFILES;
+const STORMS_OF_ORDER = { ...ORDER_STORMS, bursts: BURSTS };
+
+type ProfileName = StormKind | keyof typeof STORMS_OF_ORDER | keyof typeof GENERIC_PROFILES;
 
 /** The default sweep rotates through this list, so a kind that is listed twice runs twice as often. */
 export const MIX: readonly ProfileName[] = [
@@ -143,12 +147,29 @@ function chainOfSeed<Settings>(
   seed: number,
   goals: readonly string[],
 ): Scenario<Settings> | undefined {
-  const hasOwnGoals = goals.some((name) => !plan.easyGoals.includes(name));
-  const after = hasOwnGoals ? ENOUGH_SEEDS : CHAINS.after;
-  const isChain = seed > after && drawBelow(streamOf(seed, 'storm', 'is chain'), CHAINS.of, 0) < CHAINS.count;
-  // A chain needs links, and delays their messages.
-  const mayChain = plan.assumes.linkMs === undefined && plan.sizes.some(hasLinks);
-  return isChain && mayChain && !isCalm(plan, seed) ? stormOf(plan, 'chains', seed, 0) : undefined;
+  const isChain =
+    seed > lastSeedOfMix(plan, goals) &&
+    drawBelow(streamOf(seed, 'storm', 'is chain'), CHAINS.of, 0) < CHAINS.count;
+  return isChain && mayChain(plan) && !isCalm(plan, seed) ? stormOf(plan, 'chains', seed, 0) : undefined;
+}
+
+/** The profiles of the extra runs of a seed. The seeds of the mix get their chains in this way. */
+export function extraProfilesOf<Settings>(
+  plan: StormPlan<Settings>,
+  seed: number,
+  goals: readonly string[],
+): readonly ExtraProfile[] {
+  if (plan.assumes.linkMs !== undefined) return [];
+  return seed <= lastSeedOfMix(plan, goals) && mayChain(plan) ? ['bursts', 'chains'] : ['bursts'];
+}
+
+function lastSeedOfMix<Settings>({ easyGoals }: StormPlan<Settings>, goals: readonly string[]): number {
+  return goals.some((name) => !easyGoals.includes(name)) ? ENOUGH_SEEDS : CHAINS.after;
+}
+
+/** A chain needs links, and delays their messages. */
+function mayChain<Settings>({ assumes, sizes }: StormPlan<Settings>): boolean {
+  return assumes.linkMs === undefined && sizes.some(hasLinks);
 }
 
 function hasLinks(nodes: number): boolean {
@@ -192,7 +213,7 @@ export function profilesOf<Settings>(plan: StormPlan<Settings>): readonly Profil
   const abouts = [
     ...Object.entries<GenericProfile>(GENERIC_PROFILES).map(([name, { about }]) => [name, about] as const),
     ...Object.entries(STORM_KINDS),
-    ...Object.entries(ORDER_STORMS).map(([name, { about }]) => [name, about] as const),
+    ...Object.entries(STORMS_OF_ORDER).map(([name, { about }]) => [name, about] as const),
   ];
   const storms = abouts.map(([name, about]): Profile<Settings> => ({
     name,
@@ -237,19 +258,19 @@ function stormOf<Settings>(
   leastMs: number,
   size?: number,
 ): Scenario<Settings> {
-  // A fixed delay rules a chain out, and its run would have no faults at all.
-  if (profile === 'chains' && plan.assumes.linkMs !== undefined)
+  // A fixed delay rules chains and bursts out, and their runs would have no faults at all.
+  if ((profile === 'chains' || profile === 'bursts') && plan.assumes.linkMs !== undefined)
     return stormOf(plan, 'steps', seed, leastMs, size);
   const below = (name: string, n: number): number => drawBelow(streamOf(seed, 'setting', name), n, 0);
   const settings = plan.settings(below);
-  const order: OrderStorm | undefined = isOrderStorm(profile) ? ORDER_STORMS[profile] : undefined;
+  const order: OrderStorm | undefined = isOrderStorm(profile) ? STORMS_OF_ORDER[profile] : undefined;
   const sizes = profile === 'chains' ? plan.sizes.filter(hasLinks) : plan.sizes;
   const drawnNodes = sizes[below('nodes', Math.max(1, sizes.length))] ?? 1;
   const hasFewest = order?.prefersFewNodes === true && drawBelow(streamOf(seed, 'storm', 'nodes'), 3, 0) > 0;
   const nodes = size ?? (hasFewest ? Math.min(drawnNodes, ...sizes) : drawnNodes);
   const paceMs = plan.paceMs(settings);
   const drawnMs = drawPaces(streamOf(seed, 'storm', 'length'), order?.length ?? STORM_PACES, paceMs, 0);
-  const { atMs, workload } = drawClients(
+  const drawn = drawClients(
     plan.workload && {
       ...(profile === 'calm' && clientsWithLongTimeout(plan.atMost, paceMs)),
       ...(order?.clients !== undefined && { clients: order.clients }),
@@ -260,11 +281,16 @@ function stormOf<Settings>(
     Math.max(leastMs, drawnMs),
     order?.think,
   );
+  const isBurst = profile === 'bursts';
+  const burst = isBurst &&
+    plan.workload && { ...burstClients(seed, paceMs, plan.hasLeader), ...plan.workload };
+  const workload = { ...drawn.workload, ...burst };
+  const atMs = drawn.atMs + (isBurst ? (workload.beginMs ?? 0) : 0);
   const groups = groupsOf(plan.assumes, nodes);
   const shape = {
     seed,
     nodes,
-    groups: plan.hasLeader ? groups.length : 0,
+    groups: plan.hasLeader ? countLedGroups(plan.assumes, nodes) : 0,
     versions: plan.versions,
     paceMs,
     gapUnitMs: Math.max(paceMs, Math.ceil(leastMs / 90)),
@@ -290,23 +316,23 @@ function stormOf<Settings>(
       ),
     },
     minimumMs: atMs,
-    linger: { events: MIN_EVENTS, untilMs: LONG_STORM_MS },
+    ...(!isBurst && { linger: { events: MIN_EVENTS, untilMs: LONG_STORM_MS } }),
     expect: 'service',
     budgets: { maxEvents: 2_000_000, maxCheckSteps: 4_000_000 },
   };
   const { assumes } = plan;
   const leavesMinorityDown =
     assumes.majorityProgresses === true && profile !== 'calm' && seed % MINORITY_DOWN_ONE_OF === 1;
-  const assumed = (drawn: Scenario<Settings>): Scenario<Settings> =>
+  const assumed = (storm: Scenario<Settings>): Scenario<Settings> =>
     keepTo(
       assumes,
       leavesMinorityDown
-        ? { ...drawn, calm: { ...drawn.calm, heal: 'quorum', othersStayDown: true } }
-        : drawn,
+        ? { ...storm, calm: { ...storm.calm, heal: 'quorum', othersStayDown: true } }
+        : storm,
       paceMs,
     );
   if (isOrderStorm(profile))
-    return assumed(withDiskSwaps(assumes, ORDER_STORMS[profile].draw(base, paceMs), paceMs));
+    return assumed(withDiskSwaps(assumes, STORMS_OF_ORDER[profile].draw(base, paceMs), paceMs));
   if (isStormKind(profile))
     return assumed(withDiskSwaps(assumes, withLostWrites(asStorm(profile, base, paceMs), paceMs), paceMs));
   const { kinds, change = (storm) => storm }: GenericProfile = GENERIC_PROFILES[profile];
@@ -325,8 +351,8 @@ function clientsWithLongTimeout({ answerMs }: CostLimits, paceMs: number): Parti
   return answerMs === undefined ? {} : { clientTimeoutMs: Math.ceil(2 * Math.max(answerMs, paceMs)) };
 }
 
-function isOrderStorm(name: string): name is keyof typeof ORDER_STORMS {
-  return Object.hasOwn(ORDER_STORMS, name);
+function isOrderStorm(name: string): name is keyof typeof STORMS_OF_ORDER {
+  return Object.hasOwn(STORMS_OF_ORDER, name);
 }
 
 function isStormKind(name: string): name is StormKind {

@@ -21,6 +21,7 @@ import type { ModuleVariables } from './module-variables.js';
 import type { Property } from './property.js';
 import type { AnyEffect } from '../../core/machine/effect.js';
 import type { AnyRunListener } from './run-listener.js';
+import type { ExtraProfile } from './sweep-storm.js';
 
 export type { RunContext, RunHooks, Verdict };
 
@@ -60,7 +61,7 @@ export interface System<Settings, State, Message, Request, Answer, Stored> exten
   /** How the network sees messages; by default all are of one kind and 100 bytes. */
   readonly parcels?: MessageInfo;
   /** Whether a node leads a group, for faults that aim at leaders. */
-  leads(state: State, group: number): boolean;
+  leads(state: State, group: number, node?: number): boolean;
   /** Scenarios with plainer settings, the most promising first, for shrinking a failure. */
   readonly smaller?: (scenario: Scenario<Settings>) => Iterable<Scenario<Settings>>;
   /** The properties, as single conditions on the cluster: `explore` checks them in every state. */
@@ -130,6 +131,10 @@ export interface ToolHints<Settings, State, Message, Request, Answer, Stored> {
   ) => MachineOf<State, Message, Request, Answer, Stored>;
   /** The scenario of a seed in `wavetank sim`, if that differs from the result of `storm`. */
   readonly sweepStorm?: ((seed: number) => Scenario<Settings>) | undefined;
+  /** The profiles whose runs a sweep adds to this seed. @internal */
+  readonly extraProfiles?: (seed: number) => readonly ExtraProfile[];
+  /** Whether a default sweep goes on until it has spent its budget of events. @internal */
+  readonly hasBudget?: boolean;
   /** Further kinds of scenario, among which a guided sweep chooses too; absent for none. */
   readonly flavours?: readonly ((seed: number) => Scenario<Settings>)[];
   /** A sweep begins with one run of this profile, which has no faults. */
@@ -176,6 +181,11 @@ export interface Deployment<State, Message, Request, Answer, Stored> {
   readonly mayAskAgain: boolean;
   /** Whether an answer is final. */
   settles(answer: Answer): boolean;
+  /** For a system with roles. @throws TypeError if it has no cluster of this size. */
+  readonly roleOf?: (
+    node: number,
+    nodes: number,
+  ) => { readonly name: string; readonly takesRequests: boolean } | undefined;
   /** Whether the machine accepts a request that came over HTTP. */
   accepts(request: unknown): boolean;
 }

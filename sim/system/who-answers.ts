@@ -5,6 +5,7 @@
 
 import { smooth } from '../faults/generic-profiles.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { takingRequests } from '../workload/operation.js';
 import { beginRun, withoutFaults } from './run.js';
 import type { System } from './system.js';
 
@@ -56,7 +57,8 @@ export function createAnswerProbe<Settings, S, M, Q, A, D>(
       const run = beginRun(system, quiet, { endsUnsettled: true });
       run.advance(Infinity);
       run.report();
-      const who = silent.length === 0 ? 'all' : silent.length < scenario.nodes ? 'one' : 'none';
+      const asked = takingRequests(run.world, run.world.nodes).length;
+      const who = silent.length === 0 ? 'all' : silent.length < asked ? 'one' : 'none';
       if (text !== undefined) last = { text, found: { who, silent } };
       return { who, silent };
     },

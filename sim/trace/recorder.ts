@@ -17,6 +17,8 @@ export interface TraceWriter extends Pick<Notation, 'writeRecord' | 'writeEvent'
   describeRequest?(request: unknown): string;
   /** See `TraceSubject`. */
   readonly names?: readonly string[];
+  /** @internal */
+  readonly roles?: readonly string[] | undefined;
   notesOf?(state: unknown): readonly string[];
   /** Extracts a real server's answers from a step. */
   answersIn?(step: unknown): Pick<TurnLine, 'server' | 'answers'>;
@@ -31,12 +33,13 @@ export function createObserver<S, M, Q, A, D>(
   writer: TraceWriter,
 ): Observer<S, M, Q, A, D> {
   const hashes = new Map<number, number>();
+  const names = writer.names ?? writer.roles;
   const departures = new WeakMap<object, number>();
   const line = (node: NodeId): Pick<TraceLine, 'n' | 'at' | 'node' | 'name'> => ({
     n: lines.length + 1,
     at: nowUs(),
     node,
-    ...(writer.names !== undefined && { name: writer.names[node - 1] ?? '' }),
+    ...(names !== undefined && { name: names[node - 1] ?? '' }),
   });
   const outcome = (
     node: NodeId,

@@ -35,6 +35,8 @@ export interface TraceSubject {
   /** For a recording: its nodes in ascending order. They need not be numbered 1, 2, 3 …. */
   readonly nodes?: readonly number[];
 
+  /** For a system with roles: that of each node, from node 1 on. @internal */
+  readonly roles?: readonly string[] | undefined;
   /** For programs: the names of their hosts, from node 1 on. */
   readonly names?: readonly string[];
   /**
@@ -66,7 +68,7 @@ export interface TraceSubject {
   /** A few lines on a node's state. */
   describeState(node: number, state: unknown): readonly string[];
   /** The author's short description of a state; absent if the author gave none. */
-  stateInWords?(state: unknown): string;
+  stateInWords?(state: unknown, node?: number): string | undefined;
   /** The fields that the author has hidden. */
   readonly hide?: readonly string[];
 
@@ -86,14 +88,14 @@ export interface TraceSubject {
   /** The nodes of each group, if only those can lead it. @internal */
   readonly nodesOfGroups?: (nodes: number) => readonly (readonly number[])[];
   /** Whether the node leads this group. Diagrams show that in colour. */
-  leads(state: unknown, group: number): boolean;
+  leads(state: unknown, group: number, node?: number): boolean;
   /** Expands an abbreviated path into a state, such as `raft.term` to `groups[1].raft.term`. */
   wholePath(path: string): string;
   /** The contents of a collection, whatever its structure; undefined for any other value. */
   unfold(value: unknown): Contents | undefined;
 
   /** How the browser viewer draws one group of a state; by default it shows the top-level fields. */
-  draw?(state: unknown, group: number): Drawing;
+  draw?(state: unknown, group: number, node?: number): Drawing;
   /** The hash with which the trace was recorded; `hashValue` when absent. */
   hashOf?(value: unknown): number;
   /** Wraps a whole replay, for instance to set up guards; absent if none are needed. */

@@ -1,19 +1,19 @@
 /** Clients that the author of a system writes: their operations are the requests themselves. */
 
+import type { Arbitrary } from 'fast-check';
 import type { Operation } from '../check/linearizability/history.js';
+import { drawValues, isArbitrary, SEEDS } from './arbitrary.js';
 import type { ClientContext, ClientOptions, Judgement, Workload } from './workload.js';
 
 /** The requests of a workload's clients, and how they read the answers. */
 export interface ClientsOf<Settings, Request, Answer> extends ClientOptions<Request, Answer> {
-  /** Returns a client's `number`th request. `below(n, salt)` draws a whole number from [0, n). */
-  ask(
-    client: number,
-    number: number,
-    below: (n: number, salt: number) => number,
-    settings: Settings,
-  ): Request;
+  /**
+   * An arbitrary of fast-check for the requests, or a function that returns a client's `number`th request or an arbitrary for it.
+   * `below(n, salt)` draws a whole number from [0, n).
+   */
+  readonly ask: Arbitrary<Request> | Asking<Settings, Request>['ask'];
   /** A request that follows from earlier answers, such as the release of a lock with its token. Undefined leaves the choice to `ask`. */
-  next?(context: ClientContext<Settings, Request, Answer>): Request | undefined;
+  next?(context: ClientContext<Settings, Request, Answer>): Arbitrary<Request> | Request | undefined;
   /** For `assumes.majorityProgresses`, which needs it: whether a final answer shows progress, as a successful write does. */
   isProgress?(answer: Answer, request: Request): boolean;
   /** The `key` of a request in the history. `linearizable` checks each key alone. */
@@ -23,6 +23,18 @@ export interface ClientsOf<Settings, Request, Answer> extends ClientOptions<Requ
   /** Judges the whole history at the end, for instance with `linearizable`. Times are virtual microseconds. */
   judge?(history: readonly Operation<Request, Answer>[]): Judgement;
 }
+
+interface Asking<Settings, Request> {
+  ask(
+    client: number,
+    number: number,
+    below: (n: number, salt: number) => number,
+    settings: Settings,
+  ): Arbitrary<Request> | Request;
+}
+
+/** No salt of the author is as high. */
+const ARBITRARY_SALT = 1_000_000;
 
 export function asWorkload<Settings, Request, Answer>(
   clients: ClientsOf<Settings, Request, Answer>,
@@ -47,9 +59,12 @@ export function asWorkload<Settings, Request, Answer>(
     mayAskAgain: clients.mayAskAgain === true,
     checks: 'clients.judge',
     next(context) {
-      const following = clients.next?.(context);
       const { client, number, below, settings } = context;
-      return following === undefined ? clients.ask(client, number, below, settings) : following;
+      let asked: unknown = clients.next?.(context);
+      if (asked === undefined)
+        asked =
+          typeof clients.ask === 'function' ? clients.ask(client, number, below, settings) : clients.ask;
+      return (isArbitrary(asked) ? drawValues(asked, below(SEEDS, ARBITRARY_SALT), 1)[0] : asked) as Request;
     },
     toRequest: (request) => request,
   };

@@ -9,7 +9,7 @@ import type { Operation } from '../check/linearizability/history.js';
 import { streamOf } from '../world/chance.js';
 import { callAt, healedNodes } from '../world/state.js';
 import type { Client } from './load.js';
-import { nodesToAsk, performOperation, type ClientRun } from './operation.js';
+import { nodesToAsk, performOperation, takingRequests, type ClientRun } from './operation.js';
 
 const MS = 1_000;
 /** Without final reads, each node must give this number of answers, so that a read is likely among them. */
@@ -41,7 +41,7 @@ export function finalRound<S, M, Q, A, D, I, O>(
   limitUs: number,
   done: () => void,
 ): void {
-  const healed = healedNodes(run.world).map(({ id }) => id);
+  const healed = takingRequests(run.world, healedNodes(run.world)).map(({ id }) => id);
   const read = (): void => readFinally(run, healed, limitUs, done);
   if (run.settings.finalRequests === 'reads') read();
   else askHealed(run, clients, read);

@@ -9,6 +9,8 @@ import type { Stream } from '../world/chance.js';
 export interface Load<Request, Answer, Input, Output> {
   /** Draws a client's `number`th operation. Its random draws do not depend on earlier operations. */
   draw(client: Client, number: number): Drawn<Input>;
+  /** Completes an operation that a test has given. @internal */
+  readonly withKey?: (input: Input) => Drawn<Input>;
   /** Converts an operation to a node's request. `name` identifies the operation, and is the same for every attempt. */
   toRequest(drawn: Drawn<Input>, name: string): Request;
   /**

@@ -1,6 +1,7 @@
 /** One operation of a simulated client: its requests, redirects and retries, and its place in the history. */
 
 import type { NodeId } from '../../core/machine/units.js';
+import { takesRequests } from '../faults/roles.js';
 import type { WorkloadSettings } from '../scenario/scenario.js';
 import { drawChance, drawOne } from '../world/chance.js';
 import { ask } from '../world/client-link.js';
@@ -41,9 +42,15 @@ export function nodesToAsk<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   load: Pick<Load<Q, A, unknown, unknown>, 'mustAnswer'> | undefined,
 ): readonly SimNode<S, M, Q, A, D>[] {
-  return world.lasting !== undefined && load?.mustAnswer?.() === 'one'
-    ? nodesInUse(world)
-    : healedNodes(world);
+  const asksAll = world.lasting !== undefined && load?.mustAnswer?.() === 'one';
+  return takingRequests(world, asksAll ? nodesInUse(world) : healedNodes(world));
+}
+
+export function takingRequests<S, M, Q, A, D>(
+  { roles }: World<S, M, Q, A, D>,
+  nodes: readonly SimNode<S, M, Q, A, D>[],
+): readonly SimNode<S, M, Q, A, D>[] {
+  return roles === undefined ? nodes : nodes.filter(({ id }) => takesRequests(roles, id));
 }
 
 /** The node for an attempt. */
@@ -54,7 +61,7 @@ export function drawNode<S, M, Q, A, D>(
   attempt: number,
   load?: Pick<Load<Q, A, unknown, unknown>, 'mustAnswer'>,
 ): NodeId {
-  const nodes = world.calm ? nodesToAsk(world, load) : nodesInUse(world);
+  const nodes = world.calm ? nodesToAsk(world, load) : takingRequests(world, nodesInUse(world));
   const drawWith = (salt: number): NodeId =>
     drawOne(stream, nodes.length > 0 ? nodes : world.nodes, number * 64 + attempt, salt).id;
   const node = drawWith(7);

@@ -21,6 +21,7 @@ import type {
 } from '../../core/machine/machine.js';
 import type { MonotonicMs, NodeId, WriteNumber } from '../../core/machine/units.js';
 import type { ConflictRow } from '../check/linearizability/report.js';
+import type { Roles } from '../faults/roles.js';
 import type { HostKind } from '../scenario/fault-kinds.js';
 import type { Fault } from '../scenario/fault.js';
 import type { ManualRequest } from '../scenario/intervention.js';
@@ -78,6 +79,8 @@ export interface World<State, Message, Request, Answer, Stored> {
   branchUs?: number | undefined;
   /** The nodes of each group, if the system names groups. @internal */
   groups?: readonly (readonly number[])[] | undefined;
+  /** @internal */
+  roles?: Roles | undefined;
   /** Asked before a fault stops a node. If it returns false, the fault is suppressed. */
   mayStop?: ((node: NodeId, how?: 'only asks') => boolean) | undefined;
   /** Whether a node has yet to recover from a crash. If so, no other node is left faulty when the faults end. */

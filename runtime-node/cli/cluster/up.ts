@@ -88,8 +88,20 @@ Examples:
   return addFlags(command, FORWARDED_FLAGS);
 }
 
-async function up(flags: UpFlags, command: Command): Promise<void> {
-  const service = await serviceOf(flags.system, command);
+/** The roles of a system decide how many nodes it has. */
+function nodesFor(service: Service | undefined, given: number, command: Command): number {
+  const { sizes = [], deployment } = machineIn(service) ?? {};
+  if (deployment?.roleOf === undefined || sizes.includes(given)) return given;
+  if (command.getOptionValueSource('nodes') === 'default') return Math.min(...sizes);
+  return refuseArguments(
+    command,
+    `--nodes is ${given}, but the roles of this system give ${[...new Set(sizes)].join(' or ')} nodes.`,
+  );
+}
+
+async function up(given: UpFlags, command: Command): Promise<void> {
+  const service = await serviceOf(given.system, command);
+  const flags = { ...given, nodes: nodesFor(service, given.nodes, command) };
   if ((flags.nodes % 2 === 0 && machineIn(service) === undefined) || flags.nodes > MAX_NODES) {
     const why =
       flags.nodes > MAX_NODES
@@ -298,7 +310,12 @@ function startCluster(plan: readonly PlannedNode[], service: Service | undefined
       say(`Starting ${plan.length} node${plan.length === 1 ? '' : 's'} …`);
       const [isUp, examples] = await Promise.all([
         waitUntilUp(),
-        thingsToTry(plan[0]?.endpoint ?? '', service),
+        thingsToTry(
+          plan.find(
+            ({ id }) => machineIn(service)?.deployment?.roleOf?.(id, plan.length)?.takesRequests !== false,
+          )?.endpoint ?? '',
+          service,
+        ),
       ]);
       progress.clear();
       if (stopping) return;
@@ -346,8 +363,9 @@ function describeCluster(
   );
   say('');
   for (const { id, endpoint, peer, pid, dataFolder } of nodes) {
+    const role = machineIn(service)?.deployment?.roleOf?.(id, nodes.length)?.name;
     say(
-      `  node ${id}   clients ${endpoint}   peers ${formatAddress(peer)}   pid ${pid}   data ${dataFolder}`,
+      `  ${role ?? 'node'} ${id}   clients ${endpoint}   peers ${formatAddress(peer)}   pid ${pid}   data ${dataFolder}`,
     );
   }
   const pages = nodes.flatMap(({ pageUrl }) => pageUrl ?? []);

@@ -31,6 +31,7 @@ import type { Host } from '../../adapter/host/host.js';
 import { formatAddress } from '../../adapter/support/address.js';
 import { heapLimit } from '../../adapter/support/memory-limit.js';
 import { BadRequest } from '../../adapter/support/problem.js';
+import { reasonOf } from '../../adapter/support/reason.js';
 import { StartRefused } from '../../adapter/support/start-refused.js';
 import type { KnownMember } from '../../adapter/upgrades/peer-versions.js';
 import { createAddressBook, LOOK_EVERY_MS, rosterAddress, type PeerTransport } from './addresses.js';
@@ -113,6 +114,7 @@ export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOp
     throw new StartRefused(
       'the nodes of a machine of your own are fixed and numbered 1, 2, 3 …: name all of them in --peers',
     );
+  const role = roleIn(deployment, node, peers.size);
   const machine = deployment.machine(nodeId(node), peers.size);
   const byEntry = withListsByEntry(machine);
   const addresses = new Map([...peers].map(([id, address]) => [id, formatAddress(address)]));
@@ -125,9 +127,27 @@ export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOp
     machineAt: () => byEntry,
     hasWholeLists: byEntry === machine,
     members: () => Promise.resolve({ addresses, version: 0, canChange: false, isSettled: true }),
-    problemWith: (request) =>
-      deployment.accepts(request) ? undefined : 'this system does not accept the request (clients.accepts)',
+    problemWith(request) {
+      if (role?.takesRequests === false)
+        return `node ${node} has the role "${role.name}", which takes no requests. Ask a node of another role`;
+      return deployment.accepts(request)
+        ? undefined
+        : 'this system does not accept the request (clients.accepts)';
+    },
   };
+}
+
+/** @throws StartRefused if the roles give no cluster of this size. */
+function roleIn(
+  deployment: AnyDeployment,
+  node: number,
+  nodes: number,
+): ReturnType<NonNullable<AnyDeployment['roleOf']>> {
+  try {
+    return deployment.roleOf?.(node, nodes);
+  } catch (error) {
+    throw new StartRefused(`${reasonOf(error)} Name that many in --peers`);
+  }
 }
 
 function tell(host: AnyHost, report: HostReport): void {

@@ -254,7 +254,7 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
         warnOfOpenAdmin(clientAddress, log);
       log.info(
         {},
-        `node ${node} of "${name}" takes clients on ${formatAddress(clientAddress)}, and keeps its data in ${storage.folder}`,
+        `${deployment.roleOf?.(node, peers.size)?.name ?? 'node'} ${node} of "${name}" takes clients on ${formatAddress(clientAddress)}, and keeps its data in ${storage.folder}`,
       );
     }
     return {

@@ -4,7 +4,7 @@ import { LASTING_PROFILE } from '../../../sim/faults/lasting-storms.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { suggest } from '../../../sim/scenario/shape.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
-import type { Definition } from '../../../sim/system/define.js';
+import type { Definition } from '../../../sim/system/definition.js';
 import type { AnyHintedSystem, AnySystem } from '../../../sim/system/system.js';
 import { inWords } from '../../../sim/world/authored.js';
 import { defineSystem } from '../../service/machines/define.js';

@@ -1,7 +1,7 @@
 /** The types that a teacher writes: an exercise, its stages, and the conditions under which each stage runs a solution. */
 
 import type { Scenario } from '../../../sim/scenario/scenario.js';
-import type { Definition } from '../../../sim/system/define.js';
+import type { Definition } from '../../../sim/system/definition.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 
 /** The fields that a stage hands to `defineSystem`. The state and the messages are the student's, so their types are unknown. */

@@ -76,8 +76,8 @@ export function exportRun(
     summary: summaryOf(subject, node, state).map(clip),
     groups: [...new Set([1, ...subject.groupsOf(state)])].map((group) => ({
       group,
-      leads: subject.leads(state, group),
-      drawing: drawingOf(subject, state, group),
+      leads: subject.leads(state, group, node),
+      drawing: drawingOf(subject, state, group, node),
     })),
   });
   const bare = ({ line, after, events, effects }: Moment): ExportedMoment => ({
@@ -127,6 +127,7 @@ export function exportRun(
     evidence,
     form,
     names,
+    roles: subject.roles,
     endUs,
     nodes,
     trace,

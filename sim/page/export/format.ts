@@ -26,6 +26,7 @@ export interface ExportedRun {
   readonly form: string;
   /** The label of each node, in the wording of the form. */
   readonly names: readonly string[];
+  readonly roles?: readonly string[] | undefined;
   readonly endUs: number;
   readonly nodes: readonly number[];
   readonly trace: Trace<Scenario>;

@@ -67,13 +67,13 @@ export function leaderships(
   word: (state: unknown, group: number) => string,
 ): readonly Period[] {
   const { subject } = timeline;
-  return periods(timeline, range, (state) =>
+  return periods(timeline, range, (state, _isDown, node) =>
     state === undefined
       ? new Map()
       : new Map(
           subject
             .groupsOf(state)
-            .filter((group) => subject.leads(state, group))
+            .filter((group) => subject.leads(state, group, node))
             .map((group) => [group, word(state, group)]),
         ),
   );
@@ -87,13 +87,13 @@ export function downtimes(timeline: Timeline, range: Range): readonly Period[] {
 function periods(
   timeline: Timeline,
   range: Range,
-  holds: (state: unknown, isDown: boolean) => ReadonlyMap<number, string>,
+  holds: (state: unknown, isDown: boolean, node: number) => ReadonlyMap<number, string>,
 ): readonly Period[] {
   const found: Period[] = [];
   for (const node of timeline.nodes) {
     const open = new Map<number, Omit<Period, 'until'>>();
     const look = (moment: Moment | undefined, n: number): void => {
-      const now = holds(moment?.after, moment === undefined || 'crash' in moment.line);
+      const now = holds(moment?.after, moment === undefined || 'crash' in moment.line, node);
       for (const [group, period] of open) {
         if (now.get(group) === period.what) continue;
         open.delete(group);

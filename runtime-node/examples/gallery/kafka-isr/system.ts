@@ -1,63 +1,71 @@
-/** One partition in the style of Kafka, in the simulator. Node 1 is the controller, and the others are brokers. */
+/** One partition in the style of Kafka, in the simulator. It has two roles: one controller, and the brokers. */
 
-import { createMachine, type ActorsState, type Machine } from 'wavetank/core';
+import { createMachine, type ActorsState } from 'wavetank/core';
 import { defineSystem, replicatedLog } from 'wavetank/sim';
 import { broker, type Broker } from './broker.js';
 import { BUGS, type Bug } from './bugs.js';
 import { clients } from './clients.js';
-import { controller, SESSION_MS, type Controller } from './controller.js';
-import {
-  CONTROLLER,
-  type Answer,
-  type Entry,
-  type Message,
-  type Metadata,
-  type Request,
-} from './messages.js';
+import { controller, SESSION_MS } from './controller.js';
+import type { Answer, Entry, Message, Metadata } from './messages.js';
 
-type State = ActorsState<{ controller?: Controller; broker?: Broker }, Message, Answer>;
+type BrokerState = ActorsState<{ broker: Broker }, Message, Answer>;
 
 export const system = defineSystem({
   name: 'gallery-kafka-isr',
-  nodes: [4, 5],
   variants: BUGS,
   settings: (below) => ({ batch: below('batch', 2) === 0 ? 64 : 1 }),
   paceMs: () => SESSION_MS,
   // It needs the controller and the last member of the ISR, so no node may stay faulty.
   assumes: { disks: 'kept', lastingFaults: false },
-  machine({ node, nodes, settings, variant }): Machine<State, Message, Request, Answer, unknown> {
-    const bug = variant as Bug | undefined;
-    const brokers = Array.from({ length: nodes - 1 }, (_, i) => i + 2);
-    return node === CONTROLLER
-      ? createMachine({ node, nodes, actors: { controller: controller(brokers, bug) } })
-      : createMachine({ node, nodes, actors: { broker: broker(settings.batch, bug) } });
+  roles: {
+    controller: {
+      count: 1,
+      machine: ({ node, nodes, roles, variant }) =>
+        createMachine({
+          node,
+          nodes,
+          actors: { controller: controller([...roles.broker], variant as Bug | undefined) },
+        }),
+    },
+    broker: {
+      count: [3, 4],
+      machine: ({ node, nodes, settings, variant }) =>
+        createMachine({
+          node,
+          nodes,
+          actors: { broker: broker(settings.batch, variant as Bug | undefined) },
+        }),
+    },
   },
-  leads: ({ actors }) => actors.broker?.role === 'leader',
+  leads: { broker: ({ actors }) => actors.broker.role === 'leader' },
   workload: clients,
-  properties: ({ always, eventually }) => [
-    ...replicatedLog<State, Entry>({
-      term: ({ actors }) => actors.broker?.metadata.epoch ?? 0,
-      leads: ({ actors }) => actors.broker?.role === 'leader',
-      log: ({ actors }) => actors.broker?.log,
-      committed: ({ actors }) => actors.broker?.highWatermark ?? 0,
-      termOf: (entry) => entry.epoch,
-    }),
-    always('the members of the ISR have all committed records', ({ up }) => {
-      const isr = up[0]?.state.actors.controller?.metadata.isr ?? [];
-      const committed = Math.max(...up.map(({ state }) => state.actors.broker?.highWatermark ?? 0));
-      for (const { id, state } of up) {
-        const length = state.actors.broker?.log.length ?? 0;
+  properties: ({ always, eventually, ofRole }) => [
+    ...ofRole(
+      'broker',
+      replicatedLog<BrokerState, Entry>({
+        term: ({ actors }) => actors.broker.metadata.epoch,
+        leads: ({ actors }) => actors.broker.role === 'leader',
+        log: ({ actors }) => actors.broker.log,
+        committed: ({ actors }) => actors.broker.highWatermark,
+        termOf: (entry) => entry.epoch,
+      }),
+    ),
+    always('the members of the ISR have all committed records', ({ roles }) => {
+      const isr = roles.controller[0]?.state.actors.controller.metadata.isr ?? [];
+      const committed = Math.max(...roles.broker.map(({ state }) => state.actors.broker.highWatermark));
+      for (const { id, state } of roles.broker) {
+        const { length } = state.actors.broker.log;
         if (isr.includes(id) && length < committed)
-          return `node ${id} is in the ISR and has a log of length ${length}, but a high watermark is at ${committed}`;
+          return `broker ${id} is in the ISR and has a log of length ${length}, but a high watermark is at ${committed}`;
       }
       return true;
     }),
-    // Without the controller, or without the last member of the ISR, nothing is promised.
+    // Without the last member of the ISR, nothing is promised.
     eventually(
       'the brokers hold the same log',
-      ({ up, healed, size }) => {
-        const logs = up.flatMap(
-          ({ state }) => state.actors.broker?.log.map(({ value }) => value).join() ?? [],
+      ({ roles, healed, size }) => {
+        const logs = roles.broker.map(({ state }) =>
+          state.actors.broker.log.map(({ value }) => value).join(),
         );
         return healed.length < size || new Set(logs).size === 1;
       },
@@ -68,27 +76,30 @@ export const system = defineSystem({
     hide: ['calls', 'caughtUpMs', 'heard', 'parked'],
     message: tellMessage,
     request: (request) => (request.type === 'read' ? 'read' : `append ${request.value}`),
-    state: ({ actors: { controller: boss, broker: node } }) =>
-      node === undefined
-        ? `controller: ${boss && tellMetadata(boss.metadata)}`
-        : `${node.role} in epoch ${node.metadata.epoch}, log with epochs ${epochsOf(node.log)}, high watermark ${node.highWatermark}`,
-    draw({ actors: { controller: boss, broker: node } }) {
-      const { epoch = 0, isr = [] } = (node ?? boss)?.metadata ?? {};
-      const facts: Record<string, string | number> = { epoch, ISR: isr.join(' ') };
-      if (node === undefined) return { role: 'controller', facts };
-      return {
-        role: node.role,
-        facts: { ...facts, 'high watermark': node.highWatermark },
-        log: node.log.map((entry, i) => ({
+    state: {
+      controller: ({ actors }) => tellMetadata(actors.controller.metadata),
+      broker: ({ actors: { broker: own } }) =>
+        `${own.role} in epoch ${own.metadata.epoch}, log with epochs ${epochsOf(own.log)}, high watermark ${own.highWatermark}`,
+    },
+    draw: {
+      controller: ({ actors }) => ({ role: 'controller', facts: factsOf(actors.controller.metadata) }),
+      broker: ({ actors: { broker: own } }) => ({
+        role: own.role,
+        facts: { ...factsOf(own.metadata), 'high watermark': own.highWatermark },
+        log: own.log.map((entry, i) => ({
           index: i + 1,
           term: entry.epoch,
-          isCommitted: i < node.highWatermark,
+          isCommitted: i < own.highWatermark,
           about: `value ${entry.value}`,
         })),
-      };
+      }),
     },
   },
 });
+
+function factsOf({ epoch, isr }: Metadata): Record<string, string | number> {
+  return { epoch, ISR: isr.join(' ') };
+}
 
 function epochsOf(entries: readonly Entry[]): string {
   return `[${entries.map(({ epoch }) => epoch).join(' ')}]`;
