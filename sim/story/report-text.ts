@@ -10,10 +10,14 @@ export function failureText(report: FailureReport, isVerbose: boolean = false): 
 }
 
 export function reportText(report: FailureReport, heading: 'broken' | 'warning', isVerbose: boolean): string {
-  const { seed, property, atMs, size, shrinking, commands, verbose } = report;
+  const { seed, extra, property, atMs, size, shrinking, commands, verbose } = report;
   const { detail, conditions } = isVerbose ? verbose : report;
   return [
-    ...labelled('seed', [String(seed)]),
+    ...labelled('seed', [
+      extra === undefined
+        ? String(seed)
+        : `${seed} (in an extra run: --profile ${extra.profile} --seed ${extra.seed})`,
+    ]),
     ...labelled(heading, [`${property}, at ${Math.ceil(atMs)} ms`, ...detail]),
     ...labelled('time', atMs < HOUR_MS ? [] : [describeMs(atMs)]),
     ...(shrinking === undefined

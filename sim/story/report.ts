@@ -23,6 +23,8 @@ import { watchRun, type WatchedRun, type WatchOptions } from './watch.js';
 /** A failing run: what is broken, and the steps that led there. All times are on the scale that the user's code sees. */
 export interface FailureReport {
   readonly seed: number;
+  /** Set if the seed itself has passed, and the failure is that of an extra run of the sweep. */
+  readonly extra?: { readonly profile: string; readonly seed: number };
   readonly property: string;
   readonly atMs: number;
   /** The check's message, without the states and steps that it quotes. */

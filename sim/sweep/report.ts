@@ -36,6 +36,8 @@ export interface SweepReport extends Outcome {
   readonly virtualMs: number;
   /** The real time of the sweep on the slowest computer, summed over all resumptions. */
   readonly realMs: number;
+  /** The number of extra runs, by profile. `events` includes theirs. */
+  readonly extraRuns?: Readonly<Record<string, number>>;
   /** The number of seeds that were run twice with the same result. */
   readonly rechecked: number;
   /** The number of valid seeds in which no client got an answer because of the faults. Absent in reports of older versions. */
@@ -88,6 +90,14 @@ export interface SweepFailure {
    * count those.
    */
   readonly profile?: string;
+  /** Set if the seed itself has passed, and this extra run of it has not. */
+  readonly extra?: ExtraRun;
+}
+
+/** A run that a sweep adds to a seed. `wavetank sim --profile PROFILE --seed SEED` repeats it. */
+export interface ExtraRun {
+  readonly profile: string;
+  readonly seed: number;
 }
 
 export type SweepPlan = Pick<
@@ -144,6 +154,11 @@ export interface SeedResult {
    * property.
    */
   readonly behind?: Report;
+  /** Set if `report` is that of an extra run, which has not passed. */
+  readonly extra?: ExtraRun;
+  /** The seed's extra runs by profile, and the events of all its runs but that of `report`. */
+  readonly extraRuns?: Readonly<Record<string, number>>;
+  readonly extraEvents?: number;
 }
 
 /**
@@ -169,14 +184,15 @@ export function createTally(start: SweepReport): {
   const seeds: number[] = [];
   return {
     add(result) {
-      const { report, rechecked, divergence } = result;
+      const { report, rechecked, divergence, extraRuns, extraEvents = 0 } = result;
       const failure = failureOfSeed(result);
       verdicts[failure?.verdict ?? 'valid'] += 1;
       seeds.push(report.seed);
       sum = {
         ...sum,
         ...addOutcomes(sum, report),
-        events: sum.events + report.events,
+        events: sum.events + report.events + extraEvents,
+        ...(extraRuns && { extraRuns: addUp([sum.extraRuns ?? {}, extraRuns]) }),
         operations: sum.operations + report.operations,
         answered: sum.answered + report.answered,
         virtualMs: sum.virtualMs + report.virtualMs,
@@ -222,7 +238,12 @@ const GIVE_A_CHECK =
   'give the system a property (`always`, `eventually`, `atEnd`), or clients that make requests';
 
 /** The failure to report for a seed; undefined if the seed passed. */
-export function failureOfSeed({ report, divergence }: SeedResult): SweepFailure | undefined {
+export function failureOfSeed(result: SeedResult): SweepFailure | undefined {
+  const failure = failureOfRun(result);
+  return failure && result.extra ? { ...failure, extra: result.extra } : failure;
+}
+
+function failureOfRun({ report, divergence }: SeedResult): SweepFailure | undefined {
   const { seed, verdict, failure, excuse, virtualMs } = report;
   if (divergence !== undefined) {
     return { seed, verdict: 'invalid', property: SAME_TWICE, detail: divergence, atMs: virtualMs };
@@ -280,6 +301,9 @@ export function mergeSweeps(reports: readonly SweepReport[]): SweepReport {
       unknown: sum(({ verdicts }) => verdicts.unknown),
     },
     events: sum(({ events }) => events),
+    ...(reports.some(({ extraRuns }) => extraRuns) && {
+      extraRuns: addUp(reports.map(({ extraRuns = {} }) => extraRuns)),
+    }),
     operations: sum(({ operations }) => operations),
     answered: sum(({ answered }) => answered),
     virtualMs: sum(({ virtualMs }) => virtualMs),

@@ -17,6 +17,7 @@ import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { failureText } from '../../../sim/story/report-text.js';
 import type { FailureReport } from '../../../sim/story/report.js';
+import { BUDGET } from '../../service/sweep/budget.js';
 import { explainFailure, reportRun } from '../../service/sweep/explain.js';
 import { writeScenario, writeTrace, type WrittenTrace } from '../../service/sweep/failure-files.js';
 import { claimName } from '../../service/sweep/failure-names.js';
@@ -43,7 +44,7 @@ export function simCommand(profileHelp: string = ''): Command {
     .option('--seed <number>', 'run this one seed', wholeNumber('--seed', 0))
     .option(
       '--seeds <count>',
-      `run this many seeds (for a system of your own, default: ${DEFAULT_SEEDS}, and up to 200 until each goal is reached)`,
+      `run this many seeds (default for a system of your own: ${DEFAULT_SEEDS}, more until a machine or replicated service has had ${BUDGET.events} events, and up to 200 until each goal is reached)`,
       wholeNumber('--seeds', 1),
     )
     .option(
@@ -155,7 +156,7 @@ async function withDefaults(given: SimFlags, command: Command): Promise<SimFlags
   const isOpen = system !== undefined && (seed ?? seeds ?? seconds ?? scenario ?? schema) === undefined;
   if (!isOpen) return flags;
   if (flags.since !== undefined) return { ...flags, seeds: 1 };
-  return { ...flags, seeds: DEFAULT_SEEDS, mayGoOn: (flags.shard ?? flags.resume) === undefined };
+  return { ...flags, seeds: DEFAULT_SEEDS, mayGoOn: flags.shard === undefined };
 }
 
 async function printProfiles(flags: SimFlags, command: Command): Promise<void> {

@@ -5,7 +5,10 @@ import { suggest } from '../../../sim/scenario/shape.js';
 
 /** The options of `check`. The variables `WAVETANK_SEED`, `WAVETANK_SEEDS` and `WAVETANK_FROM` override `seeds`, `seconds` and `from`. */
 export interface CheckOptions {
-  /** How many seeds are tried. Default 100, and up to 200 until each goal is reached, unless `seconds` is given. */
+  /**
+   * How many seeds are tried. Without `seconds`, the default is 100. A machine or replicated service then goes on to 300,000 events or
+   * 1,000 seeds, and any system to 200 seeds until each goal is reached.
+   */
   readonly seeds?: number;
   /** The limit in real time: no seed begins after this many seconds. */
   readonly seconds?: number;

@@ -143,7 +143,7 @@ export function withAcceptLine(report: FailureReport, failure: SweepFailure): Fa
 
 /** The report of a run that has failed. With a trace, it has the command that opens it. */
 export function reportRun(
-  found: Pick<SweepFailure, 'seed' | 'property' | 'detail' | 'atMs'>,
+  found: Pick<SweepFailure, 'seed' | 'property' | 'detail' | 'atMs' | 'extra'>,
   scenario: Scenario,
   system: AnySystem,
   trace?: WrittenTrace,
@@ -155,7 +155,12 @@ export function reportRun(
     const run = watched ?? watchRun(system, scenario);
     const { failure } = run.timeline.trace.header;
     if (failure === null) return { ...bareReport(found, NOT_REPEATED), commands };
-    return { ...reportOf(run, failure), seed: found.seed, commands };
+    return {
+      ...reportOf(run, failure),
+      seed: found.seed,
+      ...(found.extra && { extra: found.extra }),
+      commands,
+    };
   } catch (error) {
     // A mistake in `describe` must not hide the failure.
     return { ...bareReport(found, `describing it throws ${String(error)}`), commands };

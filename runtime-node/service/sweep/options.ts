@@ -14,7 +14,10 @@ export interface SweepOptions extends Partial<Tried> {
   /** The sweep ends when it reaches `seeds` or `seconds`. It runs at least one seed, and finishes those that it has begun. */
   readonly seeds?: number | undefined;
   readonly seconds?: number | undefined;
-  /** `seeds` is only a default. The sweep then goes on until it has reached its goals, or has shown that it cannot. */
+  /**
+   * `seeds` is only a default. The sweep then goes on until its budget is spent, and until it has reached its goals or has
+   * shown that it cannot.
+   */
   readonly mayGoOn?: boolean | undefined;
   readonly jobs?: number;
   /** A module that calls `serveSweep`. Without it, all seeds run in this thread. */

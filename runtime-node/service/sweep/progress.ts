@@ -22,6 +22,8 @@ export interface Goal {
   readonly name: string;
   readonly seeds: number;
   readonly seconds: number;
+  /** How much of a budget is spent, from 0 to 1. */
+  readonly share?: () => number;
   /** The unit that is counted. Default: seeds. */
   readonly unit?: string;
 }
@@ -41,7 +43,7 @@ export function createProgress(
       const seconds = (nowMs() - startedAt) / 1_000;
       if (quiet || seconds < dueAt) return;
       dueAt = seconds + (stream.isTTY ? REDRAW_SECONDS : Math.min(seconds, LOG_SECONDS.most));
-      const part = Math.min(1, Math.max(done / goal.seeds, seconds / goal.seconds));
+      const part = Math.min(1, Math.max(done / goal.seeds, seconds / goal.seconds, goal.share?.() ?? 0));
       const count = goal.seeds === Infinity ? done : `${done}/${goal.seeds}`;
       const [per, span] = done / seconds < 0.1 ? [60, 'min'] : [1, 's'];
       const figures = `${count} done  ${((per * done) / seconds).toFixed(1)} ${goal.unit ?? 'seeds'}/${span}  ${Math.round(seconds / part - seconds)} s left`;

@@ -9,11 +9,17 @@ import { BadFile } from './bad-file.js';
 import { writeOutput } from '../../adapter/support/output-file.js';
 import { filledIn } from '../../adapter/support/hiding.js';
 
-/** The saved report of the same sweep, or `fresh` if there is no such file. @throws BadFile */
-export function resumeSweep(file: string, fresh: SweepReport): SweepReport {
+/**
+ * The saved report of the same sweep, or `fresh` if there is no such file.
+ *
+ * @param mayGoOn whether the number of seeds is open.
+ * @throws BadFile
+ */
+export function resumeSweep(file: string, fresh: SweepReport, mayGoOn: boolean = false): SweepReport {
   if (!existsSync(file)) return fresh;
-  const saved = readSweep(file);
-  const field = differenceInPlan(saved, fresh);
+  const read = readSweep(file);
+  const saved = mayGoOn ? { ...read, count: Math.max(read.count, fresh.count) } : read;
+  const field = differenceInPlan(saved, mayGoOn ? { ...fresh, count: saved.count } : fresh);
   if (field === undefined) return saved;
   throw new BadFile(
     `${file} is of another sweep: its ${field} is ${saved[field] ?? 'not set'}, that of this one ${fresh[field] ?? 'not set'}; ` +

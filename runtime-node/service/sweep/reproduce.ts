@@ -18,14 +18,14 @@ export interface Tried {
 
 /** The command for one seed. */
 export function againBySeed(
-  failure: Pick<SweepFailure, 'seed' | 'property' | 'profile' | 'isBehindThrow'>,
+  failure: Pick<SweepFailure, 'seed' | 'property' | 'profile' | 'isBehindThrow' | 'extra'>,
   tried: Tried,
 ): string {
-  const { profile = tried.profile } = failure;
+  const { profile = tried.profile, seed: number } = failure.extra ?? failure;
   // Until its scenario is saved, a failure that the comparison found can be reproduced only by running the comparison again.
   if (profile === COMPARISON)
     return commandOf(['--from', String(failure.seed), '--seeds', '1', '--keep-going'], tried);
-  const seed = String(failure.seed);
+  const seed = String(number);
   const run =
     failure.isBehindThrow === true ? ['--from', seed, '--seeds', '1', '--keep-going'] : ['--seed', seed];
   return commandOf([...run, ...drawing({ ...tried, profile }), ...comparison(failure)], tried);

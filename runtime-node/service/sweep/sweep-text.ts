@@ -59,9 +59,13 @@ export function describeSweep(report: SweepReport, again: Again, told: readonly 
   const perSecond = Math.round((events * 1_000) / Math.max(1, realMs));
   const verdict = verdictOf(report);
   const missed = neverReached(report);
+  const extraRuns = Object.entries(report.extraRuns ?? {}).map(
+    ([profile, runs]) => `${runs} of \`${profile}\``,
+  );
   return [
     verdictLine(report),
     `${events} events and ${operations} operations in ${Math.round(virtualMs / 1_000)} virtual seconds`,
+    ...(extraRuns.length === 0 ? [] : [`the events include extra runs: ${extraRuns.join(' and ')}`]),
     `${(realMs / 1_000).toFixed(1)} s of real time, ${perSecond} events a second`,
     ...(rechecked === 0 ? [] : [`${many(rechecked, 'seed')} run twice, bit for bit the same`]),
     // Say how rare a bug the seeds may have missed. With three seeds or fewer, that rate would be 100 %.

@@ -6,6 +6,7 @@
 
 import { performance } from 'node:perf_hooks';
 import { present } from '../../../core/machine/assert.js';
+import { QUICK_SEEDS, scenarioOfExtra } from '../../../sim/sweep/extra-runs.js';
 import { groupNameOf } from '../../../sim/sweep/groups.js';
 import {
   beginSweep,
@@ -15,6 +16,7 @@ import {
   isOfCalmRun,
   seedsDone,
   seedsToRun,
+  type SeedResult,
   type SweepFailure,
   type SweepReport,
 } from '../../../sim/sweep/report.js';
@@ -25,6 +27,7 @@ import { addOutcomes } from '../../../sim/system/outcome.js';
 import { ENOUGH_SEEDS } from '../../../sim/system/property.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { packageVersion } from '../../adapter/support/version.js';
+import { Budget, BUDGET } from './budget.js';
 import { runCalm } from './calm-run.js';
 import { GUIDED_BLOCK, runGuided, type Hear } from './guided.js';
 import { sweepHooksOf, requireHooks } from './hooks.js';
@@ -88,10 +91,19 @@ async function runPhases(system: AnySystem, options: SweepOptions, start: SweepR
     options.isRepeat === true
       ? undefined
       : await runPhase?.(system, start, options, () => poolOf(system, options, start, jobs));
-  if (phase === undefined) return runSeeds(system, options, start);
+  if (phase === undefined) {
+    const hasBudget =
+      options.mayGoOn === true && options.guided !== true && formOf(system).sweeping.hasBudget === true;
+    return hasBudget ? runBudget(system, options, start) : runSeeds(system, options, start);
+  }
   const { report, endsSweep } = phase;
   if (endsSweep) return { ...report, count: options.seeds ?? 0 };
   return runSeeds(system, { ...options, seconds: seconds - (report.realMs - start.realMs) / 1_000 }, report);
+}
+
+function runBudget(system: AnySystem, options: SweepOptions, start: SweepReport): Promise<SweepReport> {
+  const plan = { ...start, count: BUDGET.seeds };
+  return runSeeds(system, { ...options, seeds: BUDGET.seeds }, plan, new Budget(plan, options.seeds ?? 1));
 }
 
 function poolOf(
@@ -110,27 +122,34 @@ function poolOf(
     countsFrom: showsCoverage ? -Infinity : firstSeedForRareGoals(system, from, options.seeds),
     recheckPercent: options.recheck ?? RECHECK_PERCENT,
     looksBehindThrows: options.keepGoing === true,
+    hasExtraRuns: options.isRepeat === true || (options.seeds ?? Infinity) > QUICK_SEEDS,
   };
   return createPool(size, options.worker, settings, system);
 }
 
-async function runSeeds(system: AnySystem, options: SweepOptions, start: SweepReport): Promise<SweepReport> {
+async function runSeeds(
+  system: AnySystem,
+  options: SweepOptions,
+  start: SweepReport,
+  budget?: Budget,
+): Promise<SweepReport> {
   const { seconds = Infinity, jobs = 1, keepGoing = false, report: file } = options;
   const tally = createTally(start);
   const seeds = options.seeds === undefined ? Infinity : countOf(seedsToRun(start));
-  const progress = createProgress({ name: system.name, seeds, seconds }, options.quiet === true);
+  const goal = budget === undefined ? { seeds } : { seeds: Infinity, share: (): number => budget.spent };
+  const progress = createProgress({ name: system.name, seconds, ...goal }, options.quiet === true);
   const startedAt = performance.now();
   const realMs = (): number => Math.round(performance.now() - startedAt);
   const reportNow = (afterMs = realMs()): SweepReport => {
     const report = tally.report(afterMs);
-    return seeds === Infinity ? { ...report, count: seedsDone(report) } : report;
+    return seeds === Infinity || budget !== undefined ? { ...report, count: seedsDone(report) } : report;
   };
 
   let heardAt = 0;
   options.onStanding?.(() => ({ report: reportNow(heardAt) }));
 
   let savedAt = 0;
-  let isOver = false;
+  let isOver = budget?.spent === 1;
   let heard = 0;
   let mayExplainTime = options.quiet !== true && formOf(system).sweeping.timesSteps;
   const hear: Hear = (result, scenario, place) => {
@@ -164,7 +183,20 @@ async function runSeeds(system: AnySystem, options: SweepOptions, start: SweepRe
     }
   };
 
-  const usual = keepGoing && seconds === Infinity ? SEEDS_PER_TASK : 1;
+  const hearSeed = (result: SeedResult): void => {
+    const { extra, report } = result;
+    hear(
+      result,
+      () => (extra ? scenarioOfExtra(system, extra) : scenarioOfSeed(system, report.seed)),
+      report.seed,
+    );
+  };
+  const hearInBudget = (result: SeedResult): void => {
+    for (const each of budget?.due(result) ?? []) if (!isOver) hearSeed(each);
+    isOver ||= budget?.spent === 1;
+  };
+
+  const usual = keepGoing && seconds === Infinity && budget === undefined ? SEEDS_PER_TASK : 1;
   const perTask = formOf(system).seedsPerTask?.(usual) ?? usual;
   const pool = poolOf(system, options, start, Math.min(jobs, Math.ceil(seeds / perTask)));
   try {
@@ -173,7 +205,7 @@ async function runSeeds(system: AnySystem, options: SweepOptions, start: SweepRe
       const tasks = tasksOf(seedsToRun(start), perTask);
       await pool.run(
         () => (isOver ? undefined : tasks.next().value),
-        (result) => hear(result, () => scenarioOfSeed(system, result.report.seed), result.report.seed),
+        budget === undefined ? hearSeed : hearInBudget,
       );
     }
   } finally {
@@ -198,7 +230,9 @@ function startOf(system: AnySystem, options: SweepOptions): SweepReport {
     ...(system.accept && { accept: system.accept }),
     ...(options.guided === true && { guidedBlock: GUIDED_BLOCK }),
   });
-  return options.resume === true && report !== undefined ? resumeSweep(report, fresh) : fresh;
+  return options.resume === true && report !== undefined
+    ? resumeSweep(report, fresh, options.mayGoOn)
+    : fresh;
 }
 
 function* tasksOf(all: Iterable<number>, perTask: number): Generator<Task, undefined> {

@@ -1,6 +1,7 @@
 /** A piece of a sweep, which a worker thread or the main thread runs. */
 
 import type { Scenario } from '../../../sim/scenario/scenario.js';
+import { withExtraRuns } from '../../../sim/sweep/extra-runs.js';
 import { runSampled, type Sampling } from '../../../sim/sweep/purity-sample.js';
 import type { SeedResult } from '../../../sim/sweep/report.js';
 import { formOf } from '../../../sim/system/form-of.js';
@@ -19,6 +20,7 @@ export type Task =
 export interface TaskSettings extends Sampling {
   /** A seed in which a program throws is run again, and goes on after the exception. */
   readonly looksBehindThrows?: boolean;
+  readonly hasExtraRuns?: boolean;
 }
 
 /** The part of `SweepHooks` that a worker needs. */
@@ -44,7 +46,12 @@ export function runTask(
         { report: runSystem(system, scenario), rechecked: false, divergence: undefined },
         place,
       );
-    const result = runSampled(system, scenario, settings, () => ({ inspector: createInspector() }));
+    const own = runSampled(system, scenario, settings, () => ({ inspector: createInspector() }));
+    // No extra run is among the first of the sweep, which get the slow checks.
+    const runExtra = (extra: Scenario): SeedResult =>
+      runSampled(system, extra, { recheckPercent: 0, from: -Infinity });
+    const result =
+      settings.hasExtraRuns === true && 'seeds' in task ? withExtraRuns(system, own, runExtra) : own;
     const goingOn =
       settings.looksBehindThrows === true ? behindFailure?.(scenario, result.report) : undefined;
     const behind = goingOn && runSystem(system, goingOn);
