@@ -1,7 +1,7 @@
 /** The buttons for manual stepping, in which the user chooses each step of a run, and the action of each button. */
 
 import type { ScheduledStep } from '../scenario/schedule.js';
-import type { MessageOption, Option, Options } from '../schedule/options.js';
+import { OBSTACLES, type MessageOption, type Option, type Options } from '../schedule/options.js';
 import type { TakenStep } from '../story/facts.js';
 import { oneLine, describeMs } from '../story/rows.js';
 import { describeTimers } from '../story/step-words.js';
@@ -16,13 +16,6 @@ import type { RunRecord } from './run.js';
 
 /** The maximum numbers of messages and copies listed for each node, and of requests listed for the clients. */
 export const MAX_LISTED = { messages: 30, copies: 10, requests: 16 } as const;
-
-const OBSTACLES: Readonly<Record<NonNullable<Option['obstacle']>, string>> = {
-  down: 'The node is down.',
-  order: 'An earlier message of this link must arrive first (assumes.linksKeepOrder).',
-  time: 'The assumptions about delays or clocks do not let so much time pass before another step.',
-  maxDown: 'No more nodes may be down now (assumes.maxDown). A node counts until one pace after its restart.',
-};
 
 interface Past {
   readonly record: RunRecord;

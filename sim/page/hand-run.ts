@@ -1,14 +1,11 @@
 /** A run that stops after the last step of its schedule, where the user chooses the next one. */
 
+import { Stepper } from '../hand/stepper.js';
 import type { Scenario } from '../scenario/scenario.js';
-import type { Trial } from '../schedule/follow.js';
-import { nearestMessage } from '../schedule/mail.js';
-import { optionsAt, type Standstill } from '../schedule/options.js';
 import type { TakenStep } from '../story/facts.js';
 import { formOf } from '../system/form-of.js';
 import { subjectOf } from '../system/plain-subject.js';
 import type { AnyRunListener } from '../system/run-listener.js';
-import { beginRun } from '../system/run.js';
 import type { AnySystem } from '../system/system.js';
 import { handMenu } from './hand-menu.js';
 import { observeRecord, type Run } from './run.js';
@@ -17,34 +14,27 @@ import { rowsSoFar } from './story.js';
 /** @param dropped the serial numbers of the messages that the user has dropped. */
 export function handRun(system: AnySystem, scenario: Scenario, dropped: ReadonlySet<number>): Run {
   const { record, observer } = observeRecord(scenario, subjectOf(system, scenario));
-  const { surround } = formOf(system);
   const idle = { record, approach: () => false, work: () => undefined };
   const taken: TakenStep[] = [];
-  const paused: { standstill?: Standstill } = {};
-  const trial: Trial = {
-    choose: nearestMessage,
-    keepsTimes: false,
-    taken: [],
-    messages: new Map(),
-    pause: (standstill) => void (paused.standstill = standstill),
+  const listener: AnyRunListener = {
+    ...observer((): number => stepper.run.world.nowUs),
+    stepTaken: (step) => void taken.push({ step, afterLine: record.timeline.moments.length }),
   };
-  return surround(() => {
-    const listener: AnyRunListener = {
-      ...observer((): number => run.world.nowUs),
-      stepTaken: (step) => void taken.push({ step, afterLine: record.timeline.moments.length }),
-    };
-    const run = beginRun(system, scenario, { listeners: [listener], trial });
-    run.advance(scenario.calm.atMs * 1_000 - 2);
-    Object.assign(record, { isOver: true, endUs: run.world.nowUs });
+  const stepper = new Stepper(system, scenario, [listener]);
+  const { world } = stepper.run;
+  stepper.begin();
+  // A wait has moved the fault-free phase. The run stops in the last millisecond before it.
+  const waitsUntilUs = (scenario.calm.atMs - 1) * 1_000;
+  if (waitsUntilUs > world.nowUs + 1) stepper.waitUntil(waitsUntilUs);
+  return formOf(system).surround(() => {
+    Object.assign(record, { isOver: true, endUs: world.nowUs });
     record.index(Infinity);
-    if (paused.standstill === undefined) {
-      const { verdict, failure } = run.report();
+    if (stepper.standstill === undefined) {
+      const { verdict, failure } = stepper.run.report();
       Object.assign(record, { verdict, failure });
       return idle;
     }
-    const paceMs = system.paceMs?.(scenario.settings) ?? 1_000;
-    const id = trial.taken.reduce((most, step) => Math.max(most, step.id), 0) + 1;
-    const options = optionsAt(paused.standstill, id, paceMs);
+    const options = stepper.options(stepper.standstill);
     record.waiting = options.messages.filter(({ sent }) => !sent.isDelivered && !dropped.has(sent.serial));
     const menu = handMenu(options, { record, taken, dropped });
     return { ...idle, hand: { ...menu, rows: rowsSoFar(record, taken) } };

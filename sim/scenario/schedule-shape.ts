@@ -41,6 +41,7 @@ function turn(about: string, fields: Fields, optional: Fields = {}): RecordShape
 }
 
 const operation = { client: count('The client.', 1), number: count('The number of its operation.', 1) };
+const given: Fields = { operation: { type: 'text', about: 'The operation, in place of a drawn one.' } };
 const left = count('The number of writes that stay pending.');
 const lost = count('The number of pending writes that are lost.');
 
@@ -53,14 +54,21 @@ const STEPS: Readonly<Record<ScheduledStep['type'], RecordShape>> = {
     sentBy: count('The step that sent it; 0 for the first start.'),
     place: count("Which of that step's messages of this link and type, from 0."),
   }),
-  Ask: turn('A request arrives.', operation, { answerLost: truth('The client does not get the answer.') }),
+  Ask: turn('A request arrives.', operation, {
+    ...given,
+    answerLost: truth('The client does not get the answer.'),
+  }),
   Sync: turn('Writes become durable.', { left }),
   FailSync: turn('A sync fails.', { lost }),
   Read: turn('A read of the disk ends.', {
     place: count('Which open read, from 0.'),
     fails: truth('It fails.'),
   }),
-  Begin: step('A client begins an operation.', { ...operation, givesUp: truth('It gives up its open one.') }),
+  Begin: step(
+    'A client begins an operation.',
+    { ...operation, givesUp: truth('It gives up its open one.') },
+    given,
+  ),
   Crash: step('A node crashes.', { lost }),
   SwapDisk: step(
     'A node gets an empty or older disk.',

@@ -58,6 +58,8 @@ export interface Delivery {
 export interface OperationName {
   readonly client: number;
   readonly number: number;
+  /** In a test that is written step by step: the operation as text, in place of a drawn one. */
+  readonly operation?: string;
 }
 
 export interface ClockChange {

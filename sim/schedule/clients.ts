@@ -3,6 +3,7 @@
  * a second request only after a redirect or with `mayAskAgain`. An answer arrives at once, or never.
  */
 
+import { readValue } from '../../core/data/tagged-json.js';
 import { nodeId } from '../../core/machine/units.js';
 import type { OperationName, StepOf } from '../scenario/schedule.js';
 import type { IdleClients } from '../workload/clients.js';
@@ -18,6 +19,8 @@ export interface ScheduledClients<Request, Answer> {
   ): { readonly request: Request; readonly answered: (answer: Answer) => void } | undefined;
   /** The requests that clients could send next: a retry of an open operation, and a new one of each type. */
   possible(): readonly PossibleRequest<Request>[];
+  /** Whether a client still waits for the answer to its last operation. */
+  isWaiting(client: number): boolean;
   /** Ends the schedule's control of the clients, which then continue as ordinary simulated clients. */
   release(): void;
 }
@@ -66,7 +69,9 @@ export function scheduleClients<S, M, Q, A, D>({
     const last = own?.at(-1);
     if (client === undefined || own === undefined || number <= (last?.number ?? 0)) return undefined;
     if (last?.isOpen === true && insists && !(step.type === 'Begin' && step.givesUp)) return undefined;
-    const drawn = load.draw(client, number);
+    const drawn =
+      step.operation === undefined ? load.draw(client, number) : load.withKey?.(readValue(step.operation));
+    if (drawn === undefined) return undefined;
     const request = load.toRequest(drawn, `${client.number}:${number}`);
     if (step.type === 'Ask' && !mayGoTo(step.node, request, client)) return undefined;
     if (last?.isOpen === true) giveUp(client, last);
@@ -141,6 +146,7 @@ export function scheduleClients<S, M, Q, A, D>({
         const again = { client: i + 1, number, request, isOpen: true, nodes };
         return [...(nodes.length === 0 ? [] : [again]), ...byType.values()];
       }),
+    isWaiting: (client) => operations[client - 1]?.at(-1)?.isOpen === true,
     release() {
       all.forEach((client, i) => {
         const last = operations[i]?.at(-1);

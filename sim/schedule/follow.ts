@@ -36,10 +36,9 @@ export interface Trial {
   readonly taken: ScheduledStep[];
   /** Collects the delivered messages, by the id of their step. */
   readonly messages: Map<number, unknown>;
-  /**
-   * If present, the run does not continue into the fault-free phase. It stops after its last step, or in the last millisecond
-   * before that phase if that is later.
-   */
+  /** Collects the answers, by the id of the step that asked. */
+  readonly answers?: Map<number, unknown>;
+  /** If present, the run does not continue into the fault-free phase. It stops after its last step. */
   readonly pause?: (standstill: Standstill) => void;
 }
 
@@ -58,7 +57,7 @@ export function followSchedule<S, M, Q, A, D>(
   { assumes, typeOf, clients, trial, onEnd }: ScheduleRules<Q, A>,
 ): void {
   type Node = ScheduledNode<S, M, Q, A, D>;
-  const { steps } = schedule;
+  let { steps } = schedule;
   const choose = trial?.choose ?? nearestMessage;
   const endUs = Math.min((world.settings.calm?.atMs ?? 0) * 1_000, world.branchUs ?? Infinity);
   const tickUs = (world.settings.host.timerTickMs ?? 0) * 1_000 || 1;
@@ -96,8 +95,13 @@ export function followSchedule<S, M, Q, A, D>(
         return clients?.begin(step) === true;
       case 'Ask': {
         const asked = clients?.ask(step);
-        if (asked !== undefined) node.ask(asked.request, asked.answered, step);
-        return asked !== undefined;
+        if (asked === undefined) return false;
+        const answered = (answer: A): void => {
+          trial?.answers?.set(step.id, answer);
+          asked.answered(answer);
+        };
+        node.ask(asked.request, answered, step);
+        return true;
       }
       case 'FailSync':
         return node.failSync(step.lost, step);
@@ -213,11 +217,24 @@ export function followSchedule<S, M, Q, A, D>(
     });
     return true;
   };
+  const resume = (more: readonly ScheduledStep[]): void => {
+    [steps, delayUs] = [more, 0];
+    lastId = more.reduce((most, { id }) => Math.max(most, id), lastId);
+    goOn(0);
+  };
   const end = (place: number): void => {
     if (trial?.pause !== undefined) {
-      const standstill: Standstill<S, M, Q, A, D> = { world, nodes, mail, clients, assumes, allows };
-      const atUs = endUs - 1_000 > world.nowUs + 1 ? endUs - 1_000 : world.nowUs;
-      return callAt(world, atUs, () => trial.pause?.(standstill as Standstill));
+      const standstill: Standstill<S, M, Q, A, D> = {
+        world,
+        nodes,
+        mail,
+        clients,
+        assumes,
+        allows,
+        lastId,
+        resume,
+      };
+      return callAt(world, world.nowUs, () => trial.pause?.(standstill as Standstill));
     }
     if (deliversBefore(endUs - 1, place)) return;
     for (let i = place; i < steps.length; i += 1) countEffect(world.felt, LEFT_OUT);

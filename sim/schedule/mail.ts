@@ -51,6 +51,10 @@ export interface Mail {
    * has been until now.
    */
   excuse(node: number, sentUs: number): void;
+  /** The messages that have not arrived and still can, oldest first. */
+  underWay(): Iterable<Waiting>;
+  /** Takes a message off those that are under way. Only for links that may lose it. */
+  lose(sent: Sent): void;
   /** Where links lose nothing: the messages that must still arrive, oldest first. */
   owed(): Iterable<Waiting>;
   /** The sent messages, by link and type. On ordered links, a delivered message and those before it are no longer listed. */
@@ -63,11 +67,11 @@ export function createMail(nodes: number, typeOf: (message: unknown) => string, 
   const links: Map<string, Sent[]>[] = [];
   const linkOf = (from: number, to: number): Map<string, Sent[]> =>
     (links[(from - 1) * nodes + to - 1] ??= new Map());
-  const owed = new Map<Sent, Waiting>();
+  const underWay = new Map<Sent, Waiting>();
   const firstOwed = (from: number, to: number): number =>
     Math.min(
       ...[...linkOf(from, to).values()].map(
-        (list) => list.find((each) => owed.has(each))?.serial ?? Infinity,
+        (list) => list.find((each) => underWay.has(each))?.serial ?? Infinity,
       ),
     );
   let serial = 0;
@@ -81,12 +85,12 @@ export function createMail(nodes: number, typeOf: (message: unknown) => string, 
       const place = last?.sentBy === sentBy ? last.place + 1 : 0;
       const sent = { message, sentBy, place, serial, sentUs: nowUs, isDelivered: false };
       list.push(sent);
-      if (!linksLose) owed.set(sent, { from, to, type, sent });
+      underWay.set(sent, { from, to, type, sent });
     },
     deliverable({ from, node, message }, nowUs) {
       const list = linkOf(from, node).get(message) ?? [];
       if (linksLose && linkMs === undefined) return list;
-      const last = isOrdered ? firstOwed(from, node) : Infinity;
+      const last = isOrdered && !linksLose ? firstOwed(from, node) : Infinity;
       const oldestUs = nowUs - (linkMs ?? Infinity) * 1_000;
       return list.filter((each) => !each.isDelivered && each.serial <= last && each.sentUs >= oldestUs);
     },
@@ -96,15 +100,20 @@ export function createMail(nodes: number, typeOf: (message: unknown) => string, 
         () => `A schedule repeats a message from node ${from} to node ${node}, although links keep the order`,
       );
       sent.isDelivered = true;
-      owed.delete(sent);
+      underWay.delete(sent);
       if (!isOrdered) return;
       for (const list of linkOf(from, node).values())
-        list.splice(0, list.findLastIndex((each) => each.serial <= sent.serial) + 1);
+        for (const passed of list.splice(0, list.findLastIndex((each) => each.serial <= sent.serial) + 1))
+          underWay.delete(passed);
     },
     excuse(node, sentUs) {
-      for (const { to, sent } of owed.values()) if (to === node && sent.sentUs <= sentUs) owed.delete(sent);
+      if (linksLose) return;
+      for (const { to, sent } of underWay.values())
+        if (to === node && sent.sentUs <= sentUs) underWay.delete(sent);
     },
-    owed: () => owed.values(),
+    underWay: () => underWay.values(),
+    lose: (sent) => void underWay.delete(sent),
+    owed: () => (linksLose ? [] : underWay.values()),
     kept: () =>
       links.flatMap((link, place) =>
         [...link].map(([type, list]) => ({

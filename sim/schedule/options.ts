@@ -19,6 +19,10 @@ export interface Standstill<S = unknown, M = unknown, Q = unknown, A = unknown, 
   readonly assumes: Assumptions;
   /** Whether the assumptions about clocks and disks allow a step. */
   readonly allows: (step: ScheduledStep) => boolean;
+  /** The highest id of a step so far. */
+  readonly lastId: number;
+  /** Goes on with further steps, and stops again after them. */
+  readonly resume: (steps: readonly ScheduledStep[]) => void;
 }
 
 export interface Options {
@@ -42,6 +46,13 @@ export interface Option {
   readonly obstacle: 'down' | 'order' | 'time' | 'maxDown' | undefined;
 }
 
+export const OBSTACLES: Readonly<Record<NonNullable<Option['obstacle']>, string>> = {
+  down: 'The node is down.',
+  order: 'An earlier message of this link must arrive first (assumes.linksKeepOrder).',
+  time: 'The assumptions about delays or clocks do not let so much time pass before another step.',
+  maxDown: 'No more nodes may be down now (assumes.maxDown). A node counts until one pace after its restart.',
+};
+
 export interface MessageOption extends Option, Waiting {
   readonly mayBeLost: boolean;
 }
@@ -55,7 +66,7 @@ export interface RequestOption {
 }
 
 /** The time between two steps, unless links have a fixed delay. */
-const STEP_US = 1_000;
+export const STEP_US = 1_000;
 
 /**
  * Lists the possible next steps.
@@ -139,7 +150,12 @@ export function optionsAt(standstill: Standstill, id: number, paceMs: number): O
  * The latest time that the next step may have. With a fixed link delay, no timer or message may be late. And drifting clocks must
  * stay within their assumed error.
  */
-function latestStepUs({ world, nodes, mail, assumes: { linkMs, maxClockErrorMs } }: Standstill): number {
+export function latestStepUs({
+  world,
+  nodes,
+  mail,
+  assumes: { linkMs, maxClockErrorMs },
+}: Standstill): number {
   const { maxDriftPpm, maxWallOffsetMs } = world.settings.clocks;
   const driftsUs =
     maxClockErrorMs === undefined || maxDriftPpm === 0

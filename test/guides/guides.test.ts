@@ -42,6 +42,8 @@ const GUIDES: readonly (readonly [guide: string, before: string | undefined])[] 
   ['sim/docs/store-profiles.md', undefined],
   ['sim/docs/testing.md', undefined],
   ['sim/docs/own-machine.md', undefined],
+  ['sim/docs/roles.md', undefined],
+  ['sim/docs/step-by-step.md', undefined],
   ['runtime-node/docs/replicated.md', undefined],
   ['runtime-node/docs/replicated-operations.md', undefined],
   ['sim/docs/costs.md', undefined],

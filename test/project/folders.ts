@@ -10,7 +10,7 @@ const CORE_FRAMEWORK = 'data machine collections clock raft health versions repl
 const CORE_STORE = `wire/fields.ts keys operations entities workflows script partition leases wire/values.ts wire/schema planner placement
   transactions watches messages wire settings actors node feed backup recovery`;
 
-const SIM_FRAMEWORK = `check scenario world workload faults schedule trace story/rows.ts system check/history-files story costs recording sweep shrink why
+const SIM_FRAMEWORK = `check scenario world workload faults schedule trace story/rows.ts system check/history-files story costs recording sweep shrink hand why
   explore arbitraries replicated`;
 
 const ADAPTER = 'libraries support tls host storage transport upgrades recorder';

@@ -3,8 +3,6 @@
 import { runInThisContext } from 'node:vm';
 import { hideInError } from '../../adapter/support/hiding.js';
 
-const NOT_AWAITED =
-  'nothing waits for check(), so the test can pass before the sweep has ended. Write `await check(…)`, or return its promise';
 /**
  * How many microtasks to wait for an `await`. An async function that returns the promise, and a test runner that wraps it, each
  * take a few.
@@ -15,6 +13,7 @@ const TURNS_TO_WAIT = 20;
 class WatchedPromise extends Promise<void> {
   static override readonly [Symbol.species] = Promise;
   isAwaited = false;
+  notAwaited = '';
 
   override then<Fulfilled = void, Rejected = never>(
     onFulfilled?: ((value: void) => Fulfilled | PromiseLike<Fulfilled>) | null,
@@ -36,18 +35,19 @@ interface VitestWorker {
  * Under Vitest, the test fails if it ends and nothing has awaited the result. Other runners have no such hook, so their
  * process ends with the exit code 1. Every error of `check` passes here, so its private values are hidden here too.
  */
-export function mustBeAwaited(sweep: Promise<void>): Promise<void> {
+export function mustBeAwaited(sweep: Promise<void>, call: 'check' | 'drive' = 'check'): Promise<void> {
   const result = new WatchedPromise((resolve, reject) => {
     sweep.then(resolve, (error: Error) => {
       hideInError(error);
       reject(error);
     });
   });
+  result.notAwaited = `nothing waits for ${call}(), so the test can pass before the ${call === 'check' ? 'sweep' : 'run'} has ended. Write \`await ${call}(…)\`, or return its promise`;
   const { current } = (Reflect.get(globalThis, '__vitest_worker__') ?? {}) as VitestWorker;
   // Among concurrent tests, Vitest's current test may not be the caller.
   if (current?.concurrent !== true && current?.context?.onTestFinished !== undefined)
     current.context.onTestFinished(() => {
-      if (!result.isAwaited) throw new Error(NOT_AWAITED);
+      if (!result.isAwaited) throw new Error(result.notAwaited);
     });
   else void failUnlessAwaited(result);
   return result;
@@ -59,13 +59,13 @@ const unawaited = new Set<WatchedPromise>();
 async function failUnlessAwaited(result: WatchedPromise): Promise<void> {
   for (let turn = 0; turn < TURNS_TO_WAIT; turn += 1) await Promise.resolve();
   if (result.isAwaited) return;
-  process.stderr.write(`warning: ${NOT_AWAITED}\n`);
+  process.stderr.write(`warning: ${result.notAwaited}\n`);
   // Jest gives a test a copy of `process`.
   const real = runInThisContext('process') as NodeJS.Process;
   if (unawaited.size === 0)
     real.once('exit', () => {
       if ([...unawaited].every(({ isAwaited }) => isAwaited)) return;
-      real.stderr.write(`error: ${NOT_AWAITED}\n`);
+      real.stderr.write(`error: ${result.notAwaited}\n`);
       real.exitCode ||= 1;
     });
   for (const each of unawaited) if (each.isAwaited) unawaited.delete(each);

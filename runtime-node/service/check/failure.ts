@@ -33,6 +33,8 @@ export interface Test {
   readonly options: CheckOptions & { readonly shrinkRuns?: number };
   /** Where to look for the system's file. Without it, a failure leaves no files. */
   readonly source?: Source;
+  /** The test has chosen each step, so no seed repeats its run. */
+  readonly isByHand?: true;
 }
 
 /**
@@ -43,7 +45,7 @@ export interface Test {
 export async function errorOf(test: Test, finding: Finding, saved?: string): Promise<Error> {
   const { system, options } = test;
   const { failure } = finding;
-  const run = `${saved ?? `seed ${failure.seed}`} of "${system.name}"`;
+  const run = `${saved ?? (test.isByHand ? 'the test' : `seed ${failure.seed}`)} of "${system.name}"`;
   const warnings = ['', ...(finding.report.notes ?? []), ...warningLines(finding.report.warnings)].join('\n');
   if (failure.verdict !== 'invalid')
     return new Error(printable(`${run} has no verdict: ${failure.property}: ${failure.detail}${warnings}`));
@@ -109,7 +111,7 @@ function withFiles(test: Test, finding: Finding, tried: Tried): FailureReport {
       { ...options, ...tried },
       claimName(system, { ...finding, scenario }),
     );
-    if (scenario.comparison !== undefined) return report;
+    if (scenario.comparison !== undefined || test.isByHand) return report;
     const keep = { label: 'keep', command: `copy ${name}.json, and give its path to check as \`scenario\`` };
     return {
       ...report,
