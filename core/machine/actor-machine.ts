@@ -181,7 +181,10 @@ function step(member: Member, before: AnyState, turn: AnyTurn): Step<AnyState, A
     if (event.type === 'WriteCompleted') durableWrite = Math.max(durableWrite, event.write);
     else if (event.type === 'MessageReceived') mail.push({ ...deliveryOf(event.message), from: event.from });
     else if (event.type === 'RequestReceived') {
-      if (member.front === undefined) throw new Error('a client asks, but no actor has a function `request`');
+      if (member.front === undefined)
+        throw new Error(
+          'a client asks, but no actor has a function `request`. Add one, or give the role `takesRequests: false`',
+        );
       mail.push({
         to: member.front,
         call: (actor, own, context) => actor.request?.(own, event.request, event.token, context),

@@ -2,7 +2,7 @@
 
 import { keepsOrder } from '../faults/assumed-links.js';
 import { limitsOnDown, mayBeDown, type Assumptions } from '../faults/assumptions.js';
-import { roleNames } from '../faults/roles.js';
+import { roleNames } from '../scenario/roles.js';
 import type { MachineSpec } from './machine-spec.js';
 
 export interface Assumed {

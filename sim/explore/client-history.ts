@@ -9,7 +9,7 @@
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
-import type { Roles } from '../faults/roles.js';
+import type { Roles } from '../scenario/roles.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { loadOf } from '../system/run-hooks.js';
 import type { Client, Drawn } from '../workload/load.js';

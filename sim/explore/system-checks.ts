@@ -4,6 +4,7 @@
  */
 
 import { limitsOnDown, type Assumptions } from '../faults/assumptions.js';
+import { nodesOf } from '../scenario/roles.js';
 import { finding, nameOf, sortFindings, type Finding } from '../system/findings/finding.js';
 import type { Property } from '../system/property.js';
 import type { LeftOut } from '../system/system.js';
@@ -34,13 +35,17 @@ export function leftOutByAssumptions(
   { duplicates = 0, losses = 0, crashes = 0 }: Bounds,
   nodes: number,
 ): readonly LeftOut[] {
-  const maxDown = Math.min(...limitsOnDown(assumes, nodes).map(({ most }) => most));
+  const limits = limitsOnDown(assumes, nodes);
+  const maxDown = Math.min(...limits.map(({ most }) => most));
   const reliable = assumes.linksLose === false && 'linksLose: false';
   const single =
     (assumes.linksKeepOrder === true && 'linksKeepOrder') ||
     (assumes.linkMs !== undefined && 'linkMs') ||
     reliable;
-  const crashing = `crashes of more than ${maxDown} of the nodes${assumes.groups ? ' of a group' : assumes.roles?.some((role) => role.maxDown !== undefined) ? ' of a role' : ''}`;
+  const role = assumes.roles?.find((each) =>
+    limits.some(({ among, most }) => most === maxDown && among.join() === nodesOf(each, nodes).join()),
+  );
+  const crashing = `crashes of more than ${maxDown} of the nodes${role ? ` of the role ${role.name}` : assumes.groups ? ' of a group' : ''}`;
   return [
     ...(['majorityAnswers', 'majorityProgresses', 'lastingFaults'] as const)
       .filter((promise) => (assumes[promise] ?? false) !== false)

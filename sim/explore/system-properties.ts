@@ -4,7 +4,7 @@ import { joinLists } from '../../core/machine/list-records.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Groups } from '../faults/node-groups.js';
-import { roleNames, type Roles } from '../faults/roles.js';
+import { roleNames, type Roles } from '../scenario/roles.js';
 import { ofRoles } from '../scenario/wording.js';
 import type { CheckRunner } from '../system/check-runner.js';
 import { viewOfCluster, withRoles } from '../system/cluster-watch.js';

@@ -8,7 +8,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import { checkShape, describeProblem, type Shape } from '../scenario/shape.js';
 import { keepToLinks } from './assumed-links.js';
 import { groupsOf, isWithin, minorityOf, takeWithin } from './node-groups.js';
-import { nodesOf, roleOf, type DiskLoss, type Roles } from './roles.js';
+import { nodesOf, roleOf, type DiskLoss, type Roles } from '../scenario/roles.js';
 import { inDrawnOrder } from './storm.js';
 import { TOPOLOGIES, type Topology } from './topology.js';
 

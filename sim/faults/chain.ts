@@ -70,6 +70,8 @@ class Chain<S, M, Q, A, D> {
   readonly #held: HeldMessages;
   readonly #nodes: readonly number[];
   readonly #groups: Groups;
+  /** How many nodes of a group of this size are cut off. */
+  readonly #most: (size: number) => number;
   /** By node: the other node from which it heard last. */
   readonly #peers = new Map<number, number>();
   /** By kind of step: whether it can get faults in this run. */
@@ -91,10 +93,17 @@ class Chain<S, M, Q, A, D> {
     this.#held = new HeldMessages(network);
     this.#nodes = Array.from({ length: nodes }, (_, i) => i + 1);
     this.#lastFaultUs = world.nowUs;
-    this.#groups = world.groups ?? [this.#nodes];
+    // A role of one or two nodes has no minority, but its nodes must be cut off too. So half of the chains cut off one node of any role,
+    // and the others also one of each pair.
+    const ignoresRoles = world.roles !== undefined && this.#chance(HALF);
+    this.#groups = (ignoresRoles ? undefined : world.groups) ?? [this.#nodes];
+    this.#most =
+      world.roles === undefined
+        ? minorityOf
+        : (size) => (ignoresRoles ? 1 : size === 2 ? 1 : minorityOf(size));
     const candidates = (): readonly number[] =>
       this.#nodes.filter(
-        (node) => !this.cutOff.includes(node) && isWithin(this.#groups, [...this.cutOff, node], minorityOf),
+        (node) => !this.cutOff.includes(node) && isWithin(this.#groups, [...this.cutOff, node], this.#most),
       );
     while (candidates().length > 0) this.cutOff = [...this.cutOff, this.#one(candidates())];
   }
@@ -181,7 +190,7 @@ class Chain<S, M, Q, A, D> {
     if (this.#nodes.length <= 2) return this.#nodes.length === 2 && this.cutOff.length === 0 ? [node] : [];
     if (this.cutOff.includes(node)) return this.cutOff;
     // In each group of the node, the earliest one comes back.
-    return takeWithin(this.#groups, [node, ...this.cutOff.toReversed()], minorityOf).toReversed();
+    return takeWithin(this.#groups, [node, ...this.cutOff.toReversed()], this.#most).toReversed();
   }
 
   /** Blocks one type of message that the step sends, from this node or from all. */

@@ -4,7 +4,7 @@
  */
 
 import { inWords } from '../world/authored.js';
-import { nodesOf, type Roles } from './roles.js';
+import { nodesOf, type Roles } from '../scenario/roles.js';
 
 /** The nodes of each group. The groups are numbered from 1, and may overlap. */
 export type Groups = readonly (readonly number[])[];

@@ -11,8 +11,11 @@ export interface SeenMessage<Message> {
   readonly message: Message;
 }
 
+/** The number of a node, or the name of a role that has only one. */
+export type NodeName = number | string;
+
 /** A node, the name of a role, or a list of them. */
-export type NodeChoice = number | string | readonly (number | string)[];
+export type NodeChoice = NodeName | readonly NodeName[];
 
 /** Chooses messages. An absent field allows any value. */
 export type MessageChoice<Message> =
@@ -32,8 +35,8 @@ export interface Asked<Answer> {
 export interface Driver<State, Message, Request, Answer, View = Cluster<State, unknown>> {
   /** The cluster now, as a property sees it. */
   readonly cluster: View;
-  /** @throws Error if the node is down. */
-  state(node: number): State;
+  /** With roles, `cluster.roles` has each state with its own type. @throws Error if the node is down. */
+  state(node: NodeName): State;
   /** The messages that are under way, oldest first. */
   waiting(choice?: MessageChoice<Message>): readonly SeenMessage<Message>[];
   /**
@@ -41,7 +44,7 @@ export interface Driver<State, Message, Request, Answer, View = Cluster<State, u
    * that waits for no answer asks. A named `client` gives up its open request.
    */
   ask(
-    node: number,
+    node: NodeName,
     request: Request | { readonly type: string; readonly [field: string]: unknown },
     options?: { readonly client?: number },
   ): Asked<Answer>;
@@ -54,16 +57,17 @@ export interface Driver<State, Message, Request, Answer, View = Cluster<State, u
   /** Loses all messages that match. At least one must. */
   lose(choice?: MessageChoice<Message>): void;
   /** Lets the time pass until the node's next timer, and fires it. With the name of an actor's timer, it goes on until that one. */
-  fireTimer(node: number, name?: string): void;
+  fireTimer(node: NodeName, name?: string): void;
   /** From now on, the writes of the node wait for `sync`. A crash loses them. */
-  holdWrites(node: number): void;
+  holdWrites(node: NodeName): void;
   /** Makes the node's writes durable, and ends `holdWrites`. */
-  sync(node: number): void;
-  crash(node: number): void;
+  sync(node: NodeName): void;
+  /** The messages to the node stay under way, and may arrive after its restart. */
+  crash(node: NodeName): void;
   /** Starts a node, after a crash if it runs. Another `disk` needs `assumes.disks`; an older one lacks the last write. */
-  restart(node: number, options?: { readonly disk?: 'empty' | 'older' }): void;
+  restart(node: NodeName, options?: { readonly disk?: 'empty' | 'older' }): void;
   /** Moves the node's wall clock, forward or back. */
-  jumpClock(node: number, ms: number): void;
+  jumpClock(node: NodeName, ms: number): void;
   /**
    * Lets time pass. Timers fire when they are due, and each message takes a millisecond. Those for a node that is down are lost.
    *

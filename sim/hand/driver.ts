@@ -3,7 +3,7 @@
 import { writeValue } from '../../core/data/tagged-json.js';
 import { refuseUnknown } from '../../core/machine/known-options.js';
 import { FUNCTION, NUMBER, oneOf } from '../../core/machine/value-checks.js';
-import { roleOf } from '../faults/roles.js';
+import { roleOf } from '../scenario/roles.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { MAX_STEPS, type ScheduledStep, type StepAction } from '../scenario/schedule.js';
 import type { Waiting } from '../schedule/mail.js';
@@ -19,9 +19,9 @@ import { SentMessages } from '../system/sent-messages.js';
 import type { AnySystem } from '../system/system.js';
 import { timersIn } from '../system/timers.js';
 import { inWords } from '../world/authored.js';
-import type { Asked, Driver, MessageChoice, SeenMessage } from './driver-types.js';
-import { requireOperation } from './given-operation.js';
-import { conditionOf, requireNode, seenOf } from './message-choice.js';
+import type { Asked, Driver, MessageChoice, NodeName, SeenMessage } from './driver-types.js';
+import { GivenOperations } from './given-operation.js';
+import { conditionOf, misspeltType, requireNode, seenOf } from './message-choice.js';
 import { Stepper } from './stepper.js';
 
 type Choice = MessageChoice<unknown>;
@@ -36,6 +36,10 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
   readonly #stepper: Stepper;
   readonly #base: Scenario;
   readonly #watch: ClusterWatch<unknown, unknown, unknown, unknown, unknown>;
+  #operations: GivenOperations | undefined;
+  #isClosed = false;
+  /** The types of message that the test's choices have named. */
+  readonly #namedTypes = new Set<string>();
   readonly #holding = new Set<number>();
   /** By client: the number of its last operation. */
   readonly #numbers = new Map<number, number>();
@@ -65,6 +69,13 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
     return this.#stepper.standstill === undefined;
   }
 
+  /** Ends the test. Returns a mistake that only its whole run shows. */
+  close(): string | undefined {
+    this.#isClosed = true;
+    const sent = this.#stepper.standstill?.mail.kept().map(({ type }) => type) ?? [];
+    return misspeltType(this.#namedTypes, sent);
+  }
+
   /** The steps so far, followed by a phase without faults. */
   scenario(): Scenario {
     const { taken: steps, run } = this.#stepper;
@@ -80,7 +91,8 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
     return this.#watch.clusterOf(this.#now().world, this.#watch.writes);
   }
 
-  readonly state = (node: number): unknown => {
+  readonly state = (name: NodeName): unknown => {
+    const node = this.#numberOf(name);
     this.#upNode('state', node);
     return this.#now().world.nodes[node - 1]?.state;
   };
@@ -89,10 +101,11 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
     this.#matching(choice).map(seenOf);
 
   readonly ask = (
-    node: number,
+    name: NodeName,
     request: unknown,
     options: { readonly client?: number } = {},
   ): Asked<unknown> => {
+    const node = this.#numberOf(name);
     refuseUnknown('ask', options, { client: NUMBER }, TypeError);
     const { system, scenario, answers } = this.#stepper;
     const { clients, assumes } = this.#now();
@@ -105,7 +118,6 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
     const role = roleOf(assumes.roles, node);
     if (role?.takesRequests === false)
       throw new TypeError(`ask: node ${node} has the role "${role.name}", which takes no requests`);
-    formOf(system).surround(() => requireOperation(workload, scenario, request));
     let { client = 1 } = options;
     while (options.client === undefined && clients.isWaiting(client)) client += 1;
     if (!Number.isInteger(client) || client < 1 || client > MAX_CLIENTS)
@@ -113,13 +125,15 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
         `ask: there is no client ${client}. A test has the clients from 1 to ${MAX_CLIENTS}`,
       );
     const number = (this.#numbers.get(client) ?? 0) + 1;
+    const operations = (this.#operations ??= new GivenOperations(workload, scenario));
+    const operation = formOf(system).surround(() => operations.complete(request, `${client}:${number}`));
     this.#numbers.set(client, number);
-    const name = { client, number, operation: writeValue(request, 'the request') };
+    const which = { client, number, operation: writeValue(operation, 'the request') };
     if (clients.isWaiting(client))
-      this.#take('ask', node, { type: 'Begin', ...name, givesUp: true }, this.#now().world.nowUs);
+      this.#take('ask', node, { type: 'Begin', ...which, givesUp: true }, this.#now().world.nowUs);
     const id = this.#take(`ask: \`clients.node\` sends this request to another node than ${node}`, node, {
       type: 'Ask',
-      ...name,
+      ...which,
       entropy: 0,
     });
     return {
@@ -162,32 +176,36 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
     for (const { sent } of lost) mail.lose(sent);
   };
 
-  readonly fireTimer = (node: number, name?: string): void => {
+  readonly fireTimer = (name: NodeName, timerName?: string): void => {
+    const node = this.#numberOf(name);
     const timers = (): ReturnType<typeof timersIn> => timersIn(this.state(node));
-    const wanted = timers().find((timer) => timer.name === name);
-    if (name !== undefined && wanted === undefined)
+    const wanted = timers().find((timer) => timer.name === timerName);
+    if (timerName !== undefined && wanted === undefined)
       throw new Error(
-        `fireTimer: node ${node} has no timer "${name}". Its named timers are: ${
+        `fireTimer: node ${node} has no timer "${timerName}". Its named timers are: ${
           timers()
             .flatMap((timer) => timer.name ?? [])
             .join(', ') || 'none'
         }`,
       );
-    const isSet = (): boolean => timers().some((timer) => timer.name === name && timer.at === wanted?.at);
+    const isSet = (): boolean =>
+      timers().some((timer) => timer.name === timerName && timer.at === wanted?.at);
     do {
       const { dueUs } = this.#node(node);
       if (dueUs === Infinity) throw new Error(`fireTimer: node ${node} has set no timer`);
       this.#take('fireTimer', node, { type: 'Timer', entropy: 0 }, Math.max(dueUs, this.#nextUs()));
-    } while (name !== undefined && isSet());
+    } while (timerName !== undefined && isSet());
   };
 
-  readonly holdWrites = (node: number): void => {
+  readonly holdWrites = (name: NodeName): void => {
+    const node = this.#numberOf(name);
     if (this.#now().assumes.linkMs !== undefined)
       throw new Error('holdWrites: with `assumes.linkMs`, no disk is slow');
-    this.#holding.add(requireNode(node, this.#now().nodes.length));
+    this.#holding.add(node);
   };
 
-  readonly sync = (node: number): void => {
+  readonly sync = (name: NodeName): void => {
+    const node = this.#numberOf(name);
     if (!this.#upNode('sync', node).canSync)
       throw new Error(
         `sync: node ${node} has no write that waits. Call holdWrites before the step that writes`,
@@ -197,13 +215,17 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
     );
   };
 
-  readonly crash = (node: number): void => {
+  readonly crash = (name: NodeName): void => {
+    const node = this.#numberOf(name);
     const { pendingWrites } = this.#upNode('crash', node);
-    this.#take(`crash of node ${node}: ${OBSTACLES.maxDown}`, node, { type: 'Crash', lost: pendingWrites });
+    const role = roleOf(this.#now().assumes.roles, node);
+    const refusal = role?.maxDown === 0 ? `The role "${role.name}" has \`maxDown: 0\`.` : OBSTACLES.maxDown;
+    this.#take(`crash of node ${node}: ${refusal}`, node, { type: 'Crash', lost: pendingWrites });
     this.#holding.delete(node);
   };
 
-  readonly restart = (node: number, options: { readonly disk?: 'empty' | 'older' } = {}): void => {
+  readonly restart = (name: NodeName, options: { readonly disk?: 'empty' | 'older' } = {}): void => {
+    const node = this.#numberOf(name);
     refuseUnknown('restart', options, { disk: oneOf(['empty', 'older']) }, TypeError);
     if (this.#node(node).isUp) this.crash(node);
     if (options.disk !== undefined) {
@@ -213,7 +235,8 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
     this.#take('restart', node, { type: 'Start', entropy: 0 });
   };
 
-  readonly jumpClock = (node: number, ms: number): void => {
+  readonly jumpClock = (name: NodeName, ms: number): void => {
+    const node = this.#numberOf(name);
     if (!Number.isSafeInteger(ms))
       throw new TypeError(`jumpClock takes whole milliseconds, and not ${inWords(ms)}`);
     this.#take('jumpClock: `assumes` lets no wall clock jump', node, { type: 'Clock', addWallMs: ms });
@@ -259,13 +282,19 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
   /** @throws Error if a check has failed. That ends the test, and the caller reports the failure. */
   #now(): Standstill {
     const { standstill, run } = this.#stepper;
+    if (this.#isClosed)
+      throw new Error('the test has ended. Take all steps within the function that `drive` calls');
     if (standstill === undefined) throw new Error(`a step breaks "${run.world.failure?.property}"`);
     return standstill;
   }
 
+  #numberOf(name: NodeName): number {
+    const { nodes, assumes } = this.#now();
+    return requireNode(name, nodes.length, assumes.roles);
+  }
+
   #node(node: number): AnyNode {
-    const { nodes } = this.#now();
-    return nodes[requireNode(node, nodes.length) - 1] as AnyNode;
+    return this.#now().nodes[node - 1] as AnyNode;
   }
 
   #upNode(call: string, node: number): AnyNode {
@@ -276,7 +305,10 @@ export class StepDriver implements Driver<unknown, unknown, unknown, unknown> {
 
   #conditionOf(choice: Choice): (waiting: Waiting) => boolean {
     const { nodes, assumes } = this.#now();
-    return conditionOf(choice, nodes.length, assumes.roles);
+    const matches = conditionOf(choice, nodes.length, assumes.roles);
+    if (typeof choice !== 'function')
+      for (const type of [choice.type ?? []].flat()) this.#namedTypes.add(type);
+    return matches;
   }
 
   #matching(choice: Choice): readonly Waiting[] {

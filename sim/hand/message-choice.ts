@@ -1,12 +1,12 @@
 /** Turns a test's choice of messages into a condition. */
 
 import { problemWithOptions } from '../../core/machine/known-options.js';
+import { closestName, distance, suggest } from '../../core/machine/spelling.js';
 import { isRecord, mustBe } from '../../core/machine/value-checks.js';
-import { nodesOf, type Roles } from '../faults/roles.js';
-import { suggest } from '../scenario/shape.js';
+import { nodesOf, type Roles } from '../scenario/roles.js';
 import type { Waiting } from '../schedule/mail.js';
 import { inWords } from '../world/authored.js';
-import type { MessageChoice, NodeChoice, SeenMessage } from './driver-types.js';
+import type { MessageChoice, NodeChoice, NodeName, SeenMessage } from './driver-types.js';
 
 const eachIs = (given: unknown, ...types: readonly string[]): boolean =>
   [given].flat().every((one) => types.includes(typeof one));
@@ -36,17 +36,7 @@ export function conditionOf(
   if (problem !== undefined)
     throw new TypeError(`the choice of messages ${inWords(choice)} is wrong: ${problem}`);
   const nodesIn = (given: NodeChoice | undefined): readonly number[] | undefined =>
-    given === undefined
-      ? undefined
-      : [given].flat().flatMap((one) => {
-          if (typeof one === 'number') return requireNode(one, size);
-          const role = roles.find(({ name }) => name === one);
-          if (role !== undefined) return nodesOf(role, size);
-          const names = roles.map(({ name }) => name);
-          throw new TypeError(
-            `"${one}" is no role. ${names.length === 0 ? 'Give the number of a node.' : suggest(one, names)}`,
-          );
-        });
+    given === undefined ? undefined : [given].flat().flatMap((one) => nodesNamed(one, size, roles));
   const { from, to, type } = choice as Exclude<MessageChoice<unknown>, (seen: never) => boolean>;
   const [senders, receivers, types] = [
     nodesIn(from),
@@ -59,7 +49,31 @@ export function conditionOf(
     types?.includes(waiting.type) !== false;
 }
 
-export function requireNode(node: number, size: number): number {
-  if (Number.isInteger(node) && node >= 1 && node <= size) return node;
-  throw new TypeError(`there is no node ${inWords(node)}. The nodes are numbered from 1 to ${size}`);
+export function requireNode(node: NodeName, size: number, roles: Roles = []): number {
+  const [first, ...others] = nodesNamed(node, size, roles);
+  if (others.length === 0) return first as number;
+  throw new TypeError(`the role "${node}" has several nodes. Give one of ${[first, ...others].join(', ')}`);
+}
+
+function nodesNamed(given: NodeName, size: number, roles: Roles): readonly number[] {
+  if (typeof given !== 'string') {
+    if (Number.isInteger(given) && given >= 1 && given <= size) return [given];
+    throw new TypeError(`there is no node ${inWords(given)}. The nodes are numbered from 1 to ${size}`);
+  }
+  const role = roles.find(({ name }) => name === given);
+  if (role !== undefined) return nodesOf(role, size);
+  const names = roles.map(({ name }) => name);
+  throw new TypeError(
+    `"${given}" is no role. ${names.length === 0 ? 'Give the number of a node.' : suggest(given, names)}`,
+  );
+}
+
+/** A choice that names such a type has silently matched nothing. A longer name, such as `Voted` for `Vote`, may be another type. */
+export function misspeltType(named: Iterable<string>, sent: readonly string[]): string | undefined {
+  for (const type of named) {
+    const meant = sent.includes(type) ? undefined : closestName(type, sent);
+    if (meant !== undefined && meant.length === type.length && distance(type, meant) <= 2)
+      return `no message of the test has the type "${type}". Did you mean "${meant}"?`;
+  }
+  return undefined;
 }

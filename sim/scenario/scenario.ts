@@ -245,6 +245,8 @@ export interface CalmSettings {
   readonly othersStayDown?: boolean;
   /** The time after the faults within which all requests must be answered, and the healed nodes must converge. */
   readonly limitMs: number;
+  /** For the trace of a known stall: the limit ends earlier, when no node has taken a new kind of step for this long. */
+  readonly repeatsMs?: number;
   /** A condition that begins when all nodes have recovered. It needs `heal: 'all'`. */
   readonly lasting?: LastingSettings;
 }

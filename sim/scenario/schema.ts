@@ -287,9 +287,10 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
             'The time in which all requests must be answered and the nodes must converge.',
             1,
           ),
+          repeatsMs: milliseconds('The limit ends when the steps have only repeated for this long.', 1),
           lasting: LASTING_SHAPE,
         },
-        ['othersStayDown', 'lasting'],
+        ['othersStayDown', 'repeatsMs', 'lasting'],
       ),
       minimumMs: milliseconds('The minimum length of the run.'),
       linger: record('A run with few events goes on for longer.', {

@@ -11,6 +11,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import { formOf } from '../system/form-of.js';
 import { NO_COPIES } from '../system/guard.js';
 import { addOutcomes } from '../system/outcome.js';
+import { endingAtRepeats, mayRepeat } from '../system/repetition.js';
 import type { RunSetup } from '../system/run-listener.js';
 import { runListened } from '../system/run.js';
 import type { System } from '../system/system.js';
@@ -56,7 +57,13 @@ export function runSampled<Settings, S, M, Q, A, D>(
   const sharing = seed < from + COPYING_SEEDS ? unchecked : { ...unchecked, [NO_COPIES]: true };
   let quick = isChosen ? undefined : run(sharing);
   if (quick !== undefined && passes(quick)) return quick;
-  const checked = { ...run(scenario), isPurityChecked: true };
+  let checked: SeedResult = { ...run(endingAtRepeats(system, scenario)), isPurityChecked: true };
+  const { failure: early, virtualMs } = checked.report;
+  if (mayRepeat(early) && virtualMs < scenario.calm.atMs + scenario.calm.limitMs) {
+    const whole = quick ?? run(sharing);
+    if (whole.report.failure?.property === early?.property) return { ...whole, isPurityChecked: true };
+    checked = { ...run(scenario), isPurityChecked: true };
+  }
   if (quick === undefined || !passes(checked)) return checked;
   // A machine may compare objects by their identity, and then behaves differently without copies. That is no divergence.
   if (sharing !== unchecked && run(sharing).report.hash === quick.report.hash) quick = run(unchecked);

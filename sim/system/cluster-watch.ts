@@ -1,7 +1,7 @@
 /** Follows a run, and shows its cluster as properties see it: the states, the faults, the writes and the sent messages. */
 
 import { joinLists } from '../../core/machine/list-records.js';
-import { byRole, roleOf, type Roles } from '../faults/roles.js';
+import { byRole, roleOf, type Roles } from '../scenario/roles.js';
 import { readDisk } from '../world/disk.js';
 import { healedNodes, type SimNode, type World } from '../world/state.js';
 import type { View } from './check-runner.js';

@@ -5,7 +5,7 @@ import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { losesMinority, problemWithAssumptions, type Assumptions } from '../faults/assumptions.js';
 import { groupsOf, hasGroups } from '../faults/node-groups.js';
-import { roleNames } from '../faults/roles.js';
+import { roleNames } from '../scenario/roles.js';
 import { neighboursOf } from '../faults/topology.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import { plainSubject } from './plain-subject.js';
@@ -231,7 +231,7 @@ function systemOf<Settings, State, Message, Request, Answer, Stored, Input>(
   };
   const system = {
     ...plain,
-    machineCode: ofRoles?.machineCode ?? versions,
+    machineCode: ofRoles?.makers ?? versions,
     ownJudge,
     leftOutOfExploration: () =>
       Object.keys(atMost).map((limit) => ({

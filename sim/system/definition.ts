@@ -72,7 +72,7 @@ export interface Definition<
   readonly describe?: Description<State, Message, Request, Answer>;
 }
 
-export type MachineMaker<Settings, State, Message, Request, Answer, Stored> = (
+type MachineMaker<Settings, State, Message, Request, Answer, Stored> = (
   member: {
     readonly node: NodeId;
     /** How many nodes there are; they are numbered from 1. */

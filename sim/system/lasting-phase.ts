@@ -16,7 +16,7 @@ import { present } from '../../core/machine/assert.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { beginCondition } from '../faults/lasting.js';
 import { hasMajorities, isInGroup } from '../faults/node-groups.js';
-import { roleNames } from '../faults/roles.js';
+import { roleNames } from '../scenario/roles.js';
 import {
   describeLasting,
   isFault,

@@ -4,6 +4,7 @@ import type { Operation } from '../check/linearizability/history.js';
 import type { Assumptions } from '../faults/assumptions.js';
 import { demandsLaws } from '../faults/lasting-storms.js';
 import { groupsOf, hasMajorities, type Groups } from '../faults/node-groups.js';
+import { roleOf } from '../scenario/roles.js';
 import type { Clients } from '../workload/load.js';
 import type { Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
@@ -79,8 +80,11 @@ export function checkProgress<Settings, S, M, Q, A, D>(
         .map(({ id }) => id)
         .filter((id) => group.includes(id));
       const last = answeredBy(group).at(-1);
-      const where =
-        groups.length === 1 ? '' : `in group ${groups.indexOf(group) + 1} (nodes ${group.join(', ')}), `;
+      const role = assumes.groups === undefined ? roleOf(assumes.roles, group[0] ?? 0) : undefined;
+      const name = role === undefined ? `group ${groups.indexOf(group) + 1}` : `the role ${role.name}`;
+      const others = faulty().flatMap(({ id }) => (role === undefined || group.includes(id) ? [] : id));
+      const without = others.length === 0 ? '' : `without node ${others.join(', ')}, `;
+      const where = groups.length === 1 ? '' : `${without}in ${name} (nodes ${group.join(', ')}), `;
       const who =
         gone.length === 0 ? 'all nodes work, but make' : `the majority without node ${gone.join(', ')} makes`;
       return `${where}${who} no progress. ${last ? `The last answer is ${inWords(last.output)}` : 'No request gets a final answer'}`;

@@ -1,6 +1,6 @@
 /** Calls the properties of one run. It judges invariants and coverage goals at each step, and leaves the end to `liveness.ts`. */
 
-import { roleNames } from '../faults/roles.js';
+import { roleNames } from '../scenario/roles.js';
 import { PropertyBroken } from '../world/state.js';
 import { CheckRunner, type CheckResult, type View } from './check-runner.js';
 import type { Check, CheckKind } from './checks.js';

@@ -2,12 +2,13 @@
 
 import { byName, fieldsOf, problemWithFields } from '../../core/machine/definition-fields.js';
 import { ANY, REQUIRED } from '../../core/machine/known-options.js';
-import { FLAG, FUNCTION, isRecord, mustBe } from '../../core/machine/value-checks.js';
+import { FLAG, FUNCTION, isRecord } from '../../core/machine/value-checks.js';
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import { problemWithAssumptions } from '../faults/assumptions.js';
-import { nodesOf, roleOf, type RoleOfNodes, type Roles } from '../faults/roles.js';
+import { nodesOf, roleOf, type RoleOfNodes, type Roles } from '../scenario/roles.js';
 import { suggest } from '../scenario/shape.js';
-import type { Definition, MachineMaker } from './definition.js';
+import { inWords } from '../world/authored.js';
+import type { Definition } from './definition.js';
 import type { Cluster, Property } from './property.js';
 import type { DefinitionWithRoles, Role } from './role-types.js';
 
@@ -23,11 +24,14 @@ const ROLE_NAME = /^[A-Za-z]\w{0,31}$/;
 
 const isCount = (given: unknown): boolean => Number.isSafeInteger(given) && Number(given) >= 1;
 const ROLE = {
-  count: mustBe('a whole number of 1 or more, or a rising list of them', (given) =>
-    Array.isArray(given)
-      ? given.length > 0 && given.every((count, i) => isCount(count) && count >= (given[i - 1] ?? 0))
-      : isCount(given),
-  ),
+  count(given: unknown, name: string): string | undefined {
+    const counts: readonly unknown[] = [given].flat();
+    const isRising = counts.every(
+      (count, i) => isCount(count) && Number(count) >= Number(counts[i - 1] ?? 0),
+    );
+    if (counts.length > 0 && isRising) return undefined;
+    return `${name} is ${inWords(given)}, but must be a whole number of 1 or more, or a rising list such as [3, 5]`;
+  },
   machine: FUNCTION,
   laterVersions: [FUNCTION],
   takesRequests: FLAG,
@@ -97,7 +101,7 @@ export interface WithoutRoles {
   readonly plain: Plain;
   readonly roles: Roles;
   /** The user's functions that make the machines. */
-  readonly machineCode: readonly object[];
+  readonly makers: readonly object[];
   /** @throws TypeError if the roles give no cluster of this size. */
   readonly roleIn: (node: number, nodes: number) => RoleOfNodes | undefined;
   readonly leads: (
@@ -140,7 +144,7 @@ export function withoutRoles(withRoles: AnyWithRoles): WithoutRoles {
     given.map(([name, { machine, laterVersions = [] }]) => [name, [machine, ...laterVersions]]),
   );
   const versionOf =
-    (version: number): MachineMaker<unknown, unknown, unknown, unknown, unknown, unknown> =>
+    (version: number): Plain['machine'] =>
     (member) => {
       const own = versions.get(roleIn(member.node, member.nodes)?.name ?? '') ?? [];
       const all = roles.map((role) => [role.name, nodesOf(role, member.nodes).map(nodeId)]);
@@ -196,7 +200,7 @@ export function withoutRoles(withRoles: AnyWithRoles): WithoutRoles {
   return {
     plain,
     roles,
-    machineCode: [...versions.values()].flat(),
+    makers: [...versions.values()].flat(),
     roleIn,
     leads: (state, group, node) => ofNode<boolean>(leads, node)?.(state, group),
     recovered: (state, node) => (ofNode(recovered, node) ?? (() => true))(state),

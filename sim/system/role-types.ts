@@ -37,7 +37,7 @@ type RoleMachineMaker<Settings, Name extends string, Request, Answer> = (member:
 }) => Machine<unknown, unknown, Request, Answer, unknown>;
 
 type TypesOf<One> = One extends {
-  readonly machine: (member: never) => Machine<infer State, infer Message, infer _Q, infer _A, infer Stored>;
+  readonly machine: (member: never) => Machine<infer State, infer Message, unknown, unknown, infer Stored>;
 }
   ? { state: State; message: Message; stored: Stored }
   : never;

@@ -5,7 +5,7 @@ import type { Operation } from '../check/linearizability/history.js';
 import { limitDown, type Assumptions } from '../faults/assumptions.js';
 import { demandsLaws } from '../faults/lasting-storms.js';
 import { countLedGroups, groupsOf, hasGroups, type Groups } from '../faults/node-groups.js';
-import { takesRequests, type Roles } from '../faults/roles.js';
+import { takesRequests, type Roles } from '../scenario/roles.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import { scheduleClients } from '../schedule/clients.js';
 import { followSchedule } from '../schedule/follow.js';

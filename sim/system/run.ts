@@ -29,11 +29,13 @@ import { PropertyBroken, type Failure, type Observer, type World } from '../worl
 import { callAt, createWorld, runWorld, startNode } from '../world/world.js';
 import { firstUnaccepted, type FailureOptions } from './accept.js';
 import { concluded } from './findings/conclude.js';
+import { fingerprint } from './fingerprint.js';
 import { formOf } from './form-of.js';
 import { EXCEPTION } from './guard.js';
 import { LastingPhase, type Measured } from './lasting-phase.js';
 import type { FailureMessage } from './narration.js';
 import { addOutcomes } from './outcome.js';
+import { CUT_FROM_EVENTS, Repetition } from './repetition.js';
 import { withListeners, type RunListener, type RunSetup, type ToolContext } from './run-listener.js';
 import type { Report } from './run-report.js';
 import { LIVENESS, stalledBy } from './stall.js';
@@ -286,6 +288,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   if (listeners.some((listener) => listener.fateDecided !== undefined))
     world.network.onFate = (fate) => listeners.forEach((listener) => listener.fateDecided?.(fate));
   world.network.typeOf = system.messageType;
+  world.network.hashOf = fingerprint;
   world.reportSpace = hooks.reportSpace;
   world.passFault = hooks.passFault;
   const { assumes = {} } = system;
@@ -310,17 +313,19 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     (fault) => listeners.forEach((listener) => listener.faultDrawn?.(fault)),
   );
   const countsKinds = messageType !== undefined && !skipsCounts;
-  if (stepFaults !== undefined || countsKinds) {
+  const { calm, budgets } = scenario;
+  const repetition = calm.repeatsMs === undefined ? undefined : new Repetition(calm.atMs, calm.repeatsMs);
+  if (stepFaults !== undefined || countsKinds || repetition !== undefined) {
     const kindsOf = createStepKinds(typeOf);
     world.onStep = (node, before, events, step) => {
-      if (!countsKinds && world.calm) return undefined;
+      if (!countsKinds && world.calm && repetition === undefined) return undefined;
       const kinds = kindsOf(before, events, step);
+      if (world.calm) repetition?.see(node, kinds, world.nowUs);
       if (countsKinds) coverage.add(node, kinds, world.underWay);
       return stepFaults?.(node, kinds, events, step.effects);
     };
   }
   let healed = world.nodes.map(({ id }) => id);
-  const { calm, budgets } = scenario;
   callAt(world, calm.atMs * US_PER_MS, () => {
     healed = [...endFaults(world, calm, operator?.electorates())];
   });
@@ -344,7 +349,10 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
               : (twin) => measureTwin(system, twin as Scenario<Settings>, setup),
         });
   const firstLimitUs = (calm.atMs + calm.limitMs) * US_PER_MS;
-  const limitUs = (): number => phase?.limitUs ?? firstLimitUs;
+  const limitUs = (): number =>
+    repetition !== undefined && world.events >= CUT_FROM_EVENTS && (phase?.stage ?? 'ahead') === 'ahead'
+      ? Math.min(firstLimitUs, repetition.endUs)
+      : (phase?.limitUs ?? firstLimitUs);
   const minimumUs = scenario.minimumMs * US_PER_MS;
   // Schedule an empty event. An idle cluster has no events, and the end of a run is checked only after one.
   callAt(world, minimumUs, () => undefined);
@@ -524,7 +532,9 @@ function stallOf<S, M, Q, A, D>(
   const when = (say: Wording): string =>
     isStalled
       ? `at ${say.ms(nowMs)}, when no event is left (no message, timer or write)`
-      : `${say.ms(calm.limitMs)} after the faults ended`;
+      : limitUs < (calm.atMs + calm.limitMs) * US_PER_MS
+        ? `${say.ms(nowMs - calm.atMs)} after the faults ended, when the steps only repeat`
+        : `${say.ms(calm.limitMs)} after the faults ended`;
   const unfinished = hooks.unfinished();
   const unmet = firstUnaccepted(accept, unfinished > 0 ? [] : (hooks.unmet?.(healed) ?? []), ({ name }) =>
     stalledBy(name, '', world.nowUs),

@@ -6,6 +6,7 @@
 import { smooth } from '../faults/generic-profiles.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { takingRequests } from '../workload/operation.js';
+import { withWholeLimit } from './repetition.js';
 import { beginRun, withoutFaults } from './run.js';
 import type { System } from './system.js';
 
@@ -39,14 +40,14 @@ export function createAnswerProbe<Settings, S, M, Q, A, D>(
     ask(scenario) {
       const system = systemOf();
       const paceMs = system.paceMs?.(scenario.settings) ?? 1_000;
-      const { workload, calm } = scenario;
+      const { workload } = scenario;
       const atMs = START_PACES * paceMs;
       const clientTimeoutMs = Math.max(workload.clientTimeoutMs, TIMEOUT_PACES * paceMs);
       const quiet: Scenario<Settings> = {
         ...smooth(withoutFaults(scenario)),
         interventions: [],
         workload: { ...workload, clientTimeoutMs, operations: [], finalRequests: 'answers and reads' },
-        calm: { ...calm, atMs, heal: 'all', limitMs: 1_000 * clientTimeoutMs },
+        calm: { ...withWholeLimit(scenario).calm, atMs, heal: 'all', limitMs: 1_000 * clientTimeoutMs },
         minimumMs: atMs,
         linger: { events: 0, untilMs: 0 },
       };

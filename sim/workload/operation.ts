@@ -1,7 +1,7 @@
 /** One operation of a simulated client: its requests, redirects and retries, and its place in the history. */
 
 import type { NodeId } from '../../core/machine/units.js';
-import { takesRequests } from '../faults/roles.js';
+import { takesRequests } from '../scenario/roles.js';
 import type { WorkloadSettings } from '../scenario/scenario.js';
 import { drawChance, drawOne } from '../world/chance.js';
 import { ask } from '../world/client-link.js';

@@ -5,7 +5,6 @@
  */
 
 import type { LateTypes } from '../scenario/fault.js';
-import { hashValue } from '../trace/state-hash.js';
 import { draw, drawBelow, drawChance, drawLogarithmic, streamOf, type Stream } from './chance.js';
 
 /** Gives the extra delay of a message in microseconds. `salt` distinguishes the messages that are sent on one link at the same time. */
@@ -14,7 +13,7 @@ export type Lateness = (
   link: DrawingLink,
   nowUs: number,
   salt: number,
-  message: unknown,
+  contentOf: () => number,
 ) => number;
 
 interface DrawingLink {
@@ -29,10 +28,10 @@ const MAX_REMEMBERED_TYPES = 256;
 
 /** Each group of messages has its own periods. In some of them, its messages are held until the period ends. */
 function heldTogether({ choice, together, typeChance, lateChance, minMs, maxMs }: LateTypes): Lateness {
-  return (type, { from, to }, nowUs, _salt, message) => {
+  return (type, { from, to }, nowUs, _salt, contentOf) => {
     const ofType = streamOf(choice, 'late type', type);
     if (!drawChance(ofType, typeChance, 0)) return 0;
-    const group = together === 'type' ? 0 : hashValue(message);
+    const group = together === 'type' ? 0 : contentOf();
     const stream = { low: draw(ofType, from, to), high: draw(ofType, group, -1) };
     const periodUs = drawLogarithmic(stream, minMs * 1_000, maxMs * 1_000, 0, 1);
     const shiftedUs = nowUs + drawBelow(stream, periodUs, 0, 2);

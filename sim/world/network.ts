@@ -38,6 +38,8 @@ export interface Network {
   readonly messageFaults: MessageFault[];
   /** Gives the type of a message, for faults by type. If absent, `parcels.kindOf` is used. */
   typeOf?: ((message: unknown) => string) | undefined;
+  /** Equal for messages with the same content. */
+  hashOf?: (message: unknown) => number;
   decided: ReadonlyMap<string, readonly number[]> | undefined;
   /** Called for every message with a decision that would reproduce whether and when it arrives. */
   onFate: ((fate: Decision) => void) | undefined;
@@ -339,9 +341,10 @@ function fateByType(
 function lateBy(network: Network, link: Link, message: unknown, nowUs: number, salt: number): number {
   if (network.lateness === undefined) return 0;
   const type = (network.typeOf ?? network.parcels.kindOf)(message);
+  const contentOf = (): number => network.hashOf?.(message) ?? 0;
   let lateUs = 0;
   for (const lateness of network.lateness)
-    lateUs = Math.max(lateUs, lateness(type, link, nowUs, salt, message));
+    lateUs = Math.max(lateUs, lateness(type, link, nowUs, salt, contentOf));
   if (lateUs > 0) countEffect(network.felt, 'message late by type');
   return lateUs;
 }

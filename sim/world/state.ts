@@ -21,7 +21,7 @@ import type {
 } from '../../core/machine/machine.js';
 import type { MonotonicMs, NodeId, WriteNumber } from '../../core/machine/units.js';
 import type { ConflictRow } from '../check/linearizability/report.js';
-import type { Roles } from '../faults/roles.js';
+import type { Roles } from '../scenario/roles.js';
 import type { HostKind } from '../scenario/fault-kinds.js';
 import type { Fault } from '../scenario/fault.js';
 import type { ManualRequest } from '../scenario/intervention.js';

@@ -121,7 +121,11 @@ export function proposeOperation(
   // The proposal is from an earlier term. The entities actor already answered its callers when that term ended.
   if (replyTo.type === 'Entity' && replyTo.term !== opened.raft.term) return undefined;
   if (outgrowsWindow(turn, opened, basis)) {
-    answer(turn, execution, tooLongBacklog(turn, opened));
+    const isNew = opened.partition.applied < opened.raft.termStart;
+    const refused = isNew
+      ? tryAgain(opened, 'the leader has not applied the entries of earlier terms yet')
+      : tooLongBacklog(turn, opened);
+    answer(turn, execution, refused);
     return undefined;
   }
   const tick = replyTo.type === 'Entity' ? tickForTimers(turn, opened, operation) : undefined;

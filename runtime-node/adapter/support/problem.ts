@@ -36,6 +36,7 @@ export const ERROR_NAMES = {
   410: 'Gone',
   413: 'BodyTooLarge',
   415: 'UnsupportedMediaType',
+  421: 'Misdirected',
   422: 'HandlerFailed',
   429: 'TooManyRequests',
   500: 'InternalError',

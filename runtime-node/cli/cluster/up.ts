@@ -30,6 +30,7 @@ import { clientVariables, refuseBadSecurity } from './security-flags.js';
 import { serviceOf } from './serve.js';
 import { threadCountOf } from './thread-flags.js';
 import { describeEnd, startChild, type ChildNode } from './up-child.js';
+import { requireSize } from '../shared/role-sizes.js';
 import { finishEffects } from './up-effects.js';
 import { lastPort, planCluster, settingsOfStore, shellLine, type PlannedNode } from './up-plan.js';
 import { thingsToTry } from './up-examples.js';
@@ -90,13 +91,10 @@ Examples:
 
 /** The roles of a system decide how many nodes it has. */
 function nodesFor(service: Service | undefined, given: number, command: Command): number {
-  const { sizes = [], deployment } = machineIn(service) ?? {};
-  if (deployment?.roleOf === undefined || sizes.includes(given)) return given;
-  if (command.getOptionValueSource('nodes') === 'default') return Math.min(...sizes);
-  return refuseArguments(
-    command,
-    `--nodes is ${given}, but the roles of this system give ${[...new Set(sizes)].join(' or ')} nodes.`,
-  );
+  const system = machineIn(service);
+  if (system?.deployment?.roleOf === undefined) return given;
+  const isDefault = command.getOptionValueSource('nodes') === 'default';
+  return isDefault ? Math.min(...(system.sizes ?? [])) : requireSize(system, given, command);
 }
 
 async function up(given: UpFlags, command: Command): Promise<void> {

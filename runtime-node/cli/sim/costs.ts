@@ -18,6 +18,7 @@ import { againByFile } from '../../service/sweep/reproduce.js';
 import { loadSystem } from '../../tools/systems/load-system.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
+import { requireSize } from '../shared/role-sizes.js';
 import { trySystem, variantOption } from './system-file.js';
 import { FAILURE_FOLDER } from '../../adapter/support/ignored-folder.js';
 
@@ -82,6 +83,7 @@ async function printCosts(flags: CostFlags, command: Command): Promise<void> {
       `${flags.system} has no machine of defineSystem, so there are no messages to count`,
     );
   const sizes = [...new Set(flags.nodes ?? system.sizes)].sort((a, b) => a - b);
+  for (const nodes of sizes) requireSize(system, nodes, command);
   const goal = { name: system.name, seeds: sizes.length * seeds, seconds: Infinity, unit: 'runs' };
   const progress = createProgress(goal, false);
   const rows = await trySystem(flags.system, command, () =>

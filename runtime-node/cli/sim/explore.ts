@@ -18,6 +18,7 @@ import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../adapter/support/colours.js';
 import { createMeter } from '../../adapter/support/progress.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
+import { requireSize } from '../shared/role-sizes.js';
 import { traceText } from '../../service/sweep/failure-files.js';
 import { withExploredStepLimit } from '../../service/sweep/step-limit.js';
 import { loadSystem } from '../../tools/systems/load-system.js';
@@ -187,7 +188,7 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
   const bound: SystemBound = {
     ...base,
     seed: flags.seed,
-    nodes: flags.nodes ?? (isAbstract ? 1 : fewestNodes(system)),
+    nodes: requireSize(system, flags.nodes ?? (isAbstract ? 1 : fewestNodes(system)), command),
     disk: flags.disk ?? base.disk,
     bounds: {
       timers: { timer: flags.timeouts ?? bounds.timers?.['timer'] ?? 1 },

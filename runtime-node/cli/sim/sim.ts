@@ -10,6 +10,7 @@ import { failureOfSeed, type SeedResult, type Shard, type SweepFailure } from '.
 import { formOf } from '../../../sim/system/form-of.js';
 import { warningLines } from '../../../sim/system/outcome.js';
 import { pinFaults } from '../../../sim/system/pin.js';
+import { withWholeLimit } from '../../../sim/system/repetition.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import { runSystem, type Report } from '../../../sim/system/run.js';
 import { inOwnTask } from '../../adapter/support/own-task.js';
@@ -228,7 +229,7 @@ async function runOne(flags: SimFlags, command: Command): Promise<number> {
   const drawn: Scenario =
     flags.scenario === undefined
       ? await inOwnTask(() => scenarioOfSeed(system, flags.seed ?? 0))
-      : readScenario(flags.scenario, system, command, flags.variant);
+      : withWholeLimit(readScenario(flags.scenario, system, command, flags.variant));
   // A plain run comes first, because only that has the time limit that detects an endless step. The later runs then get a time
   // limit for each step.
   if (formOf(system).running.timeLimit !== undefined && (flags.save ?? flags.trace) !== undefined)

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
 import { failureOfSeed, neverReached, seedsDone, type SweepReport } from '../../../sim/sweep/report.js';
 import { untestedBy, verdictOf } from '../../../sim/sweep/verdict.js';
+import { withWholeLimit } from '../../../sim/system/repetition.js';
 import { inOwnTask } from '../../adapter/support/own-task.js';
 import { printable } from '../../adapter/support/terminal.js';
 import { loadScenario } from '../sweep/scenario-file.js';
@@ -35,7 +36,9 @@ export function missedGoals(report: SweepReport): string | undefined {
 export async function checkScenario(test: Test, place: string): Promise<void> {
   const { system, options } = test;
   const file = place.startsWith('file:') ? fileURLToPath(place) : place;
-  const scenario = loadScenario(file, system, options.variant, () => 'give that system to check');
+  const scenario = withWholeLimit(
+    loadScenario(file, system, options.variant, () => 'give that system to check'),
+  );
   const result = await inOwnTask(() => runOnceOrTwice(system, scenario, RECHECK_PERCENT));
   const failure = failureOfSeed(result);
   if (failure !== undefined) throw await errorOf(test, { failure, report: result.report, scenario }, file);

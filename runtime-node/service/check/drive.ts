@@ -1,6 +1,7 @@
 /** `drive`: a test that takes the steps of one run itself. */
 
 import { refuseUnknown } from '../../../core/machine/known-options.js';
+import type { Machine } from '../../../core/machine/machine.js';
 import { FLAG, NUMBER, TEXT } from '../../../core/machine/value-checks.js';
 import type { Driver } from '../../../sim/hand/driver-types.js';
 import { StepDriver } from '../../../sim/hand/driver.js';
@@ -11,7 +12,7 @@ import { failureOfSeed } from '../../../sim/sweep/report.js';
 import type { ClusterOfRoles } from '../../../sim/system/role-types.js';
 import type { Cluster } from '../../../sim/system/property.js';
 import { SIZED_STORM, type WithSizedStorm } from '../../../sim/system/storms.js';
-import type { AnySystem, System } from '../../../sim/system/system.js';
+import type { AnySystem } from '../../../sim/system/system.js';
 import { FAILURE_FOLDER } from '../../adapter/support/ignored-folder.js';
 import { inOwnTask } from '../../adapter/support/own-task.js';
 import { quoted } from '../../adapter/support/quoted.js';
@@ -37,23 +38,22 @@ export interface DriveOptions<Settings> {
 }
 
 /** The driver that a test of this system gets. */
-export type DriverOf<Tested> =
-  Tested extends System<
-    infer _Settings,
-    infer State,
-    infer Message,
-    infer Request,
-    infer Answer,
-    infer Stored
-  >
-    ? Driver<
-        State,
-        Message,
-        Request,
-        Answer,
-        Tested extends { readonly roles: infer Given } ? ClusterOfRoles<Given> : Cluster<State, Stored>
-      >
-    : never;
+export type DriverOf<Tested> = Tested extends {
+  machineOf(
+    scenario: never,
+  ): (
+    node: never,
+    version: never,
+  ) => Machine<infer State, infer Message, infer Request, infer Answer, infer Stored>;
+}
+  ? Driver<
+      State,
+      Message,
+      Request,
+      Answer,
+      Tested extends { readonly roles: infer Given } ? ClusterOfRoles<Given> : Cluster<State, Stored>
+    >
+  : never;
 
 export async function driveTest(
   given: unknown,
@@ -80,6 +80,8 @@ export async function driveTest(
   } catch (error) {
     thrown = { error };
   }
+  const mistake = driver.close();
+  if (mistake !== undefined) thrown ??= { error: new TypeError(mistake) };
   const scenario = driver.scenario();
   const result = await inOwnTask(() => runOnceOrTwice(system, scenario, 0));
   const failure = failureOfSeed(result);
@@ -114,7 +116,7 @@ export async function driveTest(
   throw error;
 }
 
-/** A scenario without faults, whose clocks agree. */
+/** A scenario without faults, whose clocks agree. After the steps, its clients only read, so that no write repairs the damage. */
 function quietScenario(
   system: AnySystem & WithSizedStorm<unknown>,
   options: DriveOptions<unknown>,
@@ -132,6 +134,7 @@ function quietScenario(
   return {
     ...calm,
     settings,
+    workload: { ...calm.workload, finalRequests: 'reads', mayGoUnanswered: true },
     clocks: { maxDriftPpm: 0, maxWallOffsetMs: 0 },
     ...(variant !== undefined && { variant }),
   };

@@ -54,6 +54,7 @@ export function createMachineClient<Settings, State, Message, Request, Answer, S
   }
 
   function hear(status: number, body: string): Heard<Answer> | undefined {
+    if (status === 421) return { reason: 'its role takes no requests', isOutcomeUnknown: false };
     if (status !== 200) return undefined;
     const answer = readValue(body) as Answer;
     const [next, reason] = [redirectOf(answer), `it answered ${body}`];

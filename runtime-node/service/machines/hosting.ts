@@ -129,7 +129,10 @@ export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOp
     members: () => Promise.resolve({ addresses, version: 0, canChange: false, isSettled: true }),
     problemWith(request) {
       if (role?.takesRequests === false)
-        return `node ${node} has the role "${role.name}", which takes no requests. Ask a node of another role`;
+        throw new BadRequest(
+          `node ${node} has the role "${role.name}", which takes no requests. Ask a node of another role`,
+          421,
+        );
       return deployment.accepts(request)
         ? undefined
         : 'this system does not accept the request (clients.accepts)';

@@ -15,6 +15,8 @@ import { isAboutCosts } from '../../../sim/system/cost-limits.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import type { Shrinking } from '../../../sim/system/forms.js';
 import { pinFaults } from '../../../sim/system/pin.js';
+import { endingAtRepeats, mayRepeat, withWholeLimit } from '../../../sim/system/repetition.js';
+import { runListened } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { quoted } from '../../adapter/support/quoted.js';
 import { createEarlyStory } from './early-story.js';
@@ -64,8 +66,14 @@ export function explainFailure(
     to: string,
     recorded?: WatchedRun,
   ): WrittenTrace & { readonly scenario: Scenario } => {
-    const trace = writeTrace(`${to}.jsonl`, run, system, options, recorded);
-    const scenario = trace.run?.timeline.trace.header.scenario ?? pinFaults(system, run);
+    const trace = writeTrace(
+      `${to}.jsonl`,
+      run,
+      system,
+      options,
+      recorded ?? recordStall(system, run, finding, options),
+    );
+    const scenario = withWholeLimit(trace.run?.timeline.trace.header.scenario ?? pinFaults(system, run));
     writeScenario(`${to}.json`, scenario);
     return { ...trace, scenario };
   };
@@ -108,6 +116,24 @@ export function explainFailure(
   ];
   const shrinking = shrunk && { shrinking: shrinkingOf(shrunk, system) };
   return { name: told, report: { ...report, ...shrinking, commands }, run: trace.run };
+}
+
+/** Records a stall only until it repeats. Undefined for any other failure, and if that run shows another one. */
+function recordStall(
+  system: AnySystem,
+  scenario: Scenario,
+  { report }: Finding,
+  { marksVariant }: ExplainOptions,
+): WatchedRun | undefined {
+  const short = endingAtRepeats(system, scenario);
+  if (short === scenario || !mayRepeat(report.failure)) return undefined;
+  try {
+    const run = watchRun(system, short, { isRecorded: true, marksVariant });
+    return run.timeline.trace.header.failure?.property === report.failure?.property ? run : undefined;
+  } catch {
+    // `writeTrace` meets the same error, and reports it.
+    return undefined;
+  }
 }
 
 /** The record of a longer run of the store does not fit into the memory that Node takes by default. */
@@ -211,10 +237,23 @@ export function shrinkFor(
   const record = (scenario: Scenario): WatchedRun =>
     watchRun(system, scenario, { isRecorded: true, marksVariant });
   const given = 'timeline' in from || ownShrinker(system, from) === undefined ? from : record(from);
-  const shrunk =
+  const first =
     'timeline' in given ? shrinkWatched(system, given, options, record) : shrinkRun(system, given, options);
+  const original = 'timeline' in given ? given.timeline.trace.header.scenario : given;
+  const shrunk =
+    first === undefined || original.calm.repeatsMs === undefined
+      ? first
+      : (confirmed(system, first) ?? shrinkRun(system, withWholeLimit(original), options));
   progress.finish();
   return shrunk;
+}
+
+/** A stall was shrunk with runs that end at their repeats. Undefined if the result recovers within the whole limit. */
+function confirmed(system: AnySystem, shrunk: ShrunkRun): ShrunkRun | undefined {
+  const scenario = withWholeLimit(shrunk.scenario);
+  const machineOf = formOf(system).shrinking.uncheckedMachineOf?.(scenario);
+  const { failure } = runListened(system, scenario, { machineOf, skipsCounts: true });
+  return failure?.property === shrunk.failure.property ? { ...shrunk, scenario } : undefined;
 }
 
 function lookAt({ file, problem }: WrittenTrace): ReportCommand {

@@ -169,6 +169,7 @@ const HTTP: Record<(typeof ERROR_NAMES)[keyof typeof ERROR_NAMES], string> = {
   Gone: 'The requested revision of an entity is no longer kept, or the node could not execute the request. A retry does not help.',
   BodyTooLarge: 'The body exceeds a limit, which the message names.',
   UnsupportedMediaType: 'The header `content-type: application/json` is missing.',
+  Misdirected: 'The role of this node takes no requests. Ask a node of another role.',
   HandlerFailed: 'The handler of an entity or a machine threw. Nothing was changed.',
   TooManyRequests: 'Too many requests are under way. Retry later.',
   InternalError: 'An unexpected error. The log of the node has the details.',

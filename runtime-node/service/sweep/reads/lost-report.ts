@@ -23,7 +23,7 @@ export function lostReportOf({ body }: FunctionNode): string | undefined {
     : undefined;
 }
 
-function mayBeText(node: AnyNode): boolean {
+export function mayBeText(node: AnyNode): boolean {
   if (node.type === 'ConditionalExpression') return mayBeText(node.consequent) || mayBeText(node.alternate);
   if (node.type === 'LogicalExpression') return mayBeText(node.right);
   return node.type === 'TemplateLiteral' || textOf(node) !== undefined;

@@ -1,6 +1,7 @@
 /** Detects code within a check that loses its result, so that the check cannot fail. */
 
 import type { AnyNode, Function as FunctionNode } from 'acorn';
+import { mayBeText } from './lost-report.js';
 import { TESTS_ITEMS } from './source-reads.js';
 import { isFunction, nameOf, nodesIn, textOf } from './syntax.js';
 
@@ -23,12 +24,18 @@ function methodOf(node: AnyNode): string {
 
 function ofCallback(node: AnyNode): string | undefined {
   const [callback] = node.type === 'CallExpression' ? node.arguments : [];
-  if (callback === undefined || !isFunction(callback) || callback.body.type !== 'BlockStatement')
-    return undefined;
+  if (callback === undefined || !isFunction(callback)) return undefined;
+  const { body } = callback;
   const method = methodOf(node);
-  const results = nodesIn(callback.body, isFunction).flatMap((each) =>
-    each.type === 'ReturnStatement' && each.argument ? [each.argument] : [],
-  );
+  const results =
+    body.type === 'BlockStatement'
+      ? nodesIn(body, isFunction).flatMap((each) =>
+          each.type === 'ReturnStatement' && each.argument ? [each.argument] : [],
+        )
+      : [body];
+  if (method === 'every' && results.some(mayBeText))
+    return 'returns a text from the function of `every`, which takes it as true. Return the text from the check itself, or return false';
+  if (body.type !== 'BlockStatement') return undefined;
   if (TESTS_ITEMS.includes(method) && results.length === 0)
     return `gives \`${method}\` a function that returns nothing. Add \`return\`, or remove the braces`;
   return method === 'forEach' && results.some(isComplaint)

@@ -65,6 +65,11 @@ describe('a check', () => {
       '(f) => { f.rows.forEach((r) => { if (r.n) return false; }); return true; }',
       '`forEach`, which drops it',
     ],
+    ['(f) => f.rows.every((r) => r.n >= 0 || `${r.n} is negative`)', '`every`, which takes it as true'],
+    [
+      "(f) => f.rows.every((r) => { if (r.n < 0) return 'negative'; return true; })",
+      '`every`, which takes it as true',
+    ],
     ['(f) => f.rows.filter((r) => r.n).lenght > 0', 'reads "lenght" of the result of `filter`'],
     ['({ isPaid }) => !isPaid', 'Did you mean "paid"?'],
     ['(f) => !f.role', 'Did you mean "own.role"?'],

@@ -39,7 +39,7 @@ export const CHAINS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'chain-with-fixed-delay',
       'a chain delays messages that have a fixed delay',
-      edit('sim/system/storms.ts', "profile === 'chains' &&", 'false &&'),
+      edit('sim/system/storms.ts', "(profile === 'chains' || profile === 'bursts') &&", 'false &&'),
     ),
     bug(
       'chain-for-calm-seed',
@@ -49,7 +49,7 @@ export const CHAINS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'chain-for-goal-seed',
       'a chain takes a seed that a goal may need',
-      edit('sim/system/storms.ts', 'hasOwnGoals ?', 'false ?'),
+      edit('sim/system/storms.ts', 'goals.some((name) => !easyGoals.includes(name))', 'false'),
     ),
     bug(
       'chain-waits-for-log-goals',
@@ -73,7 +73,7 @@ export const CHAINS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'chain-in-every-mix',
       'chains replace the storms of a copied system',
-      edit('sim/system/sweep-storm.ts', 'this.storm === storm', 'true'),
+      edit('sim/system/sweep-storm.ts', 'this.storm === storm ? ofSweep', 'true ? ofSweep'),
     ),
     bug(
       'chain-without-variant',

@@ -18,11 +18,7 @@ export const GROUPS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'max-down-of-all-groups',
       '`maxDown` counts the nodes of all groups together',
-      edit(
-        'sim/faults/assumptions.ts',
-        'groupsOf(assumes, world.nodes.length)',
-        'groupsOf({}, world.nodes.length)',
-      ),
+      edit('sim/faults/assumptions.ts', 'groupsOf({ groups }, nodes).map', 'groupsOf({}, nodes).map'),
     ),
     bug(
       'leader-of-any-group',

@@ -20,7 +20,7 @@ export const VERDICTS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'default-sweep-misses-goal',
       'a default sweep ends before it has reached its goals',
-      edit(`${SWEEP}/sweep.ts`, 'options.mayGoOn === true', 'false'),
+      edit(`${SWEEP}/sweep.ts`, 'while (options.mayGoOn === true', 'while (false'),
     ),
     bug(
       'failure-named-late',
