@@ -107,12 +107,12 @@ export interface DefinitionWithRoles<
 > {
   /** The nodes are numbered in the order of the roles. The nodes that a larger size adds come after all those of the smaller one. */
   readonly roles: Record<Name, Role<Settings, Name, Request, Answer>> & Given;
-  readonly properties: (make: RoleMakers<Given, Input, Answer>) => readonly AnyProperty[];
-  readonly leads?: ByRole<Given, boolean>;
-  readonly recovered?: ByRole<Given, boolean>;
+  readonly properties: (make: RoleMakers<NoInfer<Given>, Input, Answer>) => readonly AnyProperty[];
+  readonly leads?: ByRole<NoInfer<Given>, boolean>;
+  readonly recovered?: ByRole<NoInfer<Given>, boolean>;
   readonly describe?: Omit<Description<never, OfAny<Given, 'message'>, Request, Answer>, 'state' | 'draw'> & {
-    readonly state?: ByRole<Given, string>;
-    readonly draw?: ByRole<Given, Drawing>;
+    readonly state?: ByRole<NoInfer<Given>, string>;
+    readonly draw?: ByRole<NoInfer<Given>, Drawing>;
   };
 }
 

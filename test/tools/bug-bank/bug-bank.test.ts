@@ -12,6 +12,7 @@ import { COMPARISONS } from './bugs/comparisons.js';
 import { DIFFERENCES_BY_TEST } from './bugs/differences.js';
 import { WATCHES_BY_TEST } from './bugs/watches.js';
 import { GRADING } from './bugs/grading.js';
+import { SEARCH } from './bugs/search.js';
 import { GROUPS } from './bugs/groups.js';
 import { GUESSES } from './bugs/guesses.js';
 import { LASTING } from './bugs/lasting.js';
@@ -70,6 +71,7 @@ const ALL = [
     GRADING,
     GROUPS,
     GUESSES,
+    SEARCH,
     LASTING,
     MACHINE_CHECKS,
     MEMBERS_BY_TEST,

@@ -16,6 +16,7 @@ import {
 } from '../../../../runtime-node/wavetank.js';
 import type { AnySystem } from '../../../../sim/index.js';
 import { map } from '../../../core/replicated/cluster.js';
+import { proxied } from '../../../sim/system/role-systems.js';
 import { freePorts } from '../../../support/free-ports.js';
 import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
@@ -48,6 +49,16 @@ async function serve(system: unknown, nodes: number, adminApiKeys?: string[]) {
 
 const post = (url: string, body: string) =>
   fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+
+it('a client passes over a node whose role takes no requests', async () => {
+  const system = proxied();
+  const [proxy = '', server = ''] = await serve(system, 2);
+  await using client = createMachineClient(system, { endpoints: [server, proxy], timeoutMs });
+
+  expect((await post(`${server}/v1/ask`, '"id"')).status).toBe(421);
+  await expect(serve(system, 3)).rejects.toThrow('a cluster of 2 or 4 nodes');
+  await expect.poll(() => client.ask('id', { timeoutMs: 2_000 }), { timeout: timeoutMs }).toBeGreaterThan(0);
+});
 
 it('a client follows a redirect if it is told to, and otherwise returns it', async () => {
   const front: Actor<object, never, null, { leader?: number }> = {
