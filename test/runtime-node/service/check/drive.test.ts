@@ -22,7 +22,7 @@ type Own = { value: number | null; beats: number; heard: number };
 /** A register that answers at once, and copies each write to the others. */
 const copy: Actor<Own, Message, number | 'read', number | null, 'beat' | 'rare'> = {
   initial: { value: null, beats: 0, heard: 0 },
-  durableFields: ['value'],
+  durableFields: ['value', 'beats'],
   start(_own, { setTimer }) {
     setTimer('beat', 100);
     setTimer('rare', 350);
@@ -57,7 +57,11 @@ const register = (assumes: Assumptions = {}) =>
       requests: { read: () => 'read', write: ({ value }) => value },
       results: { read: (value) => value },
     }),
-    properties: () => [],
+    properties: ({ atEnd }) => [
+      atEnd('only the test writes', (_cluster, history) =>
+        history.every(({ input }) => input.type === 'read' || input.value < 1_000),
+      ),
+    ],
   });
 type Run = DriverOf<ReturnType<typeof register>>;
 const own = (run: Run, node: number): Own => run.state(node).actors.copy;
