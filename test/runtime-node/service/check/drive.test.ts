@@ -86,6 +86,10 @@ describe('a test that is written step by step', () => {
       expect(run.ask(2, { type: 'read' }).answer).toBe(7);
     }));
 
+  it.each([2, 3, 4, 5])('writes nothing after its last step, with seed %i', (seed) =>
+    expect(drive(register(), (run) => run.runFor(1), { seed })).resolves.toBeUndefined(),
+  );
+
   it('fails by the final reads, which no write precedes, and leaves a scenario that shrinks', async () => {
     const system = register();
     const lost = (run: Run) => (run.fireTimer(2), write(run), run.lose());
