@@ -33,7 +33,7 @@ export const GROUPS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'chain-ignores-groups',
       'a chain cuts off a minority of all nodes',
-      edit('sim/faults/chain.ts', 'world.groups ?? ', ''),
+      edit('sim/faults/chain.ts', 'ignoresRoles ? undefined : world.groups', 'undefined'),
     ),
     bug(
       'lasting-hits-first-group',
