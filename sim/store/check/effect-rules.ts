@@ -209,12 +209,16 @@ export function checkPreVoteChangesNothing(
   if (before.receiving.some((one) => one.term === COPY_TERM && !state.receiving.includes(one))) return;
   // Any turn may evict values and pages to the disk: a thread's memory budget can shrink, and a storm can force packing.
   // Any message of a member may bring a new cluster version. And a leader notices an expiry in any turn of its group.
+  // What a node has heard of its peers joins any write, but causes none.
+  const isHeard = (change: Persist<Stored>['changes'][number]): boolean =>
+    change.type === 'Put' && change.value.type === 'Identity';
   const isUnrelated = ({ changes }: Persist<Stored>): boolean =>
-    changes.length > 0 &&
+    !changes.every(isHeard) &&
     changes.every(
       (change) =>
         change.type === 'Put' &&
         (change.key.startsWith(COLD_PREFIX) ||
+          isHeard(change) ||
           change.value.type === 'ClusterVersion' ||
           hasOnlyExpiries(change.value)),
     );

@@ -25,19 +25,27 @@ export interface AnswerRules {
 }
 
 export function createAnswerRules({ of: historyOf, codesOf, wasRemovable, about }: Histories): AnswerRules {
-  const byRequest = new Map<string, Commit>();
+  const byRequest = new Map<string, readonly Commit[]>();
+  /** A retry that comes after its idempotency key has expired is a new message. */
+  const hasExpired = ({ key, hasKey, record }: Commit, { entry }: Commit): boolean =>
+    hasKey === true &&
+    codesOf(key).some(
+      ({ idempotencyKeyMs = Infinity }) => (entry?.timeMs ?? 0) >= record.now + idempotencyKeyMs,
+    );
   return {
     committed(commit) {
       const { requestId } = commit;
-      if (byRequest.has(requestId))
+      const earlier = byRequest.get(requestId) ?? [];
+      if (!earlier.every((each) => hasExpired(each, commit)))
         throw new PropertyBroken(ONCE, `the request ${requestId} was handled twice`);
-      byRequest.set(requestId, commit);
+      byRequest.set(requestId, [...earlier, commit]);
     },
     answered: (key, requestId, { message, caller, keepsReply }, { code, value, revision }) =>
       about(key, () => {
         // Find the record by the request id. A failed message with an idempotency key is stored under an id that only the node
         // knows, so its record is found by revision below.
-        const named = byRequest.get(requestId);
+        const all = byRequest.get(requestId) ?? [];
+        const named = all.find((each) => each.revision === revision) ?? all.at(-1);
         if (keepsReply && named?.record.error)
           throw new PropertyBroken(
             KEY_STAYS_FREE,

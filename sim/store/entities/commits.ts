@@ -33,6 +33,8 @@ export interface Commit {
   readonly value: Uint8Array | null;
   /** When the record first appeared in a log. */
   readonly proposedAtUs: number;
+  /** Whether its request has an idempotency key. Absent without the cluster. */
+  readonly hasKey?: boolean;
   /** Whether this commit is an operator's erasure of the entity. */
   readonly isErasure?: boolean;
   /** The code that handled the message, if the simulator had injected a bug into it. Otherwise the record's version identifies the code. */
@@ -130,7 +132,8 @@ function* commitsOf(
     for (const row of written) if (!isReplyKey(row.key)) rows.set(key, own.set(row.key, row));
     const { record } = joinRecord(valueOf(decodeEntityRecord(value)), own.values());
     const entry = { group, index, timeMs: outcome.lastModified.wall };
-    yield { key, requestId, revision: outcome.revision, value, record, entry };
+    const hasKey = written.some((row) => isReplyKey(row.key) && row.value !== null);
+    yield { key, requestId, revision: outcome.revision, value, record, entry, hasKey };
   }
 }
 

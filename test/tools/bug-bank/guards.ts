@@ -70,6 +70,16 @@ export const GUARDS: readonly Guard[] = [
   },
   { scenario: 'backlog-beyond-window', mistakes: ['backlog-outgrows-window'], breaks: 'liveness' },
   { scenario: 'copy-of-refused-write', mistakes: ['refused-write-runs-late'], breaks: 'linearizability' },
+  {
+    scenario: 'pre-vote-beside-eviction',
+    mistakes: ['check-forbids-heard-progress'],
+    breaks: 'a pre-vote changes nothing',
+  },
+  {
+    scenario: 'retry-after-key-expired',
+    mistakes: ['check-keeps-expired-key'],
+    breaks: 'a message takes effect once',
+  },
   { scenario: 'repeated-proposals', mistakes: ['retries-proposed-again'], breaks: 'liveness' },
   { scenario: 'replica-on-removed-node', mistakes: ['needed-replica-not-drained'], breaks: 'liveness' },
   {

@@ -16,6 +16,16 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/reach-rules.ts', ' || !isServing(after.hosting, view)', ''),
   ),
   falseAlarm(
+    'check-forbids-heard-progress',
+    'the identity record may not join another write in the turn of a pre-vote',
+    edit('sim/store/check/effect-rules.ts', 'isHeard(change) ||', ''),
+  ),
+  falseAlarm(
+    'check-keeps-expired-key',
+    'a retry may not take effect again after its idempotency key has expired',
+    edit('sim/store/entities/answer-rules.ts', 'hasKey === true &&', 'false &&'),
+  ),
+  falseAlarm(
     'check-forgets-unregistering',
     'the scan of a key space that is no longer registered may not show a bucket with a longer name',
     edit('sim/store/check/outcome-rules.ts', '!had.includes(false, had.indexOf(true))', 'had.includes(true)'),
