@@ -148,10 +148,8 @@ export interface LimitOnDown {
 }
 
 /** The limits of the groups and roles that may not be down as a whole. */
-export function limitsOnDown(
-  { groups, roles = [], maxDown }: Assumptions,
-  nodes: number,
-): readonly LimitOnDown[] {
+export function limitsOnDown(assumptions: Assumptions, nodes: number): readonly LimitOnDown[] {
+  const { groups, roles = [], maxDown } = assumptions;
   const limitOf = (among: readonly number[], limit: Assumptions['maxDown'] = among.length): LimitOnDown => ({
     among,
     most: limit === 'minority' ? minorityOf(among.length) : limit,
@@ -244,8 +242,8 @@ function leavingMinorityFree(
 }
 
 /** How the disk of this node may come back. */
-export function diskLossOf({ roles, disks = 'kept' }: Assumptions, node: number): DiskLoss {
-  return roleOf(roles, node)?.disks ?? disks;
+export function diskLossOf(assumptions: Assumptions, node: number): DiskLoss {
+  return roleOf(assumptions.roles, node)?.disks ?? assumptions.disks ?? 'kept';
 }
 
 const SWAPS: Readonly<Record<DiskLoss, readonly ('empty' | 'older copy')[]>> = {

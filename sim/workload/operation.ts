@@ -47,9 +47,10 @@ export function nodesToAsk<S, M, Q, A, D>(
 }
 
 export function takingRequests<S, M, Q, A, D>(
-  { roles }: World<S, M, Q, A, D>,
+  world: World<S, M, Q, A, D>,
   nodes: readonly SimNode<S, M, Q, A, D>[],
 ): readonly SimNode<S, M, Q, A, D>[] {
+  const { roles } = world;
   return roles === undefined ? nodes : nodes.filter(({ id }) => takesRequests(roles, id));
 }
 

@@ -66,12 +66,10 @@ export function checkWaiters(before: GroupState | undefined, after: GroupState):
       const position = line.findIndex((place) => place.name === name && place.poll === undefined);
       const left = after.locks?.locks?.[space]?.places;
       // A client that polls may take a lock that lies free, and a waiter that was away is passed over.
-      const overtaken = line
-        .slice(0, Math.max(0, position))
-        .find(
-          ({ presence, name: other, number }) =>
-            presence === 'here' && left !== undefined && mapGet(left, other)?.number === number,
-        );
+      const overtaken = line.slice(0, Math.max(0, position)).find(({ presence, name: other, number }) => {
+        const now = left && mapGet(left, other);
+        return presence === 'here' && now?.presence === 'here' && now.number === number;
+      });
       demand(overtaken === undefined, `the waiter "${name}" has got its lock before "${overtaken?.name}"`);
     }
   }

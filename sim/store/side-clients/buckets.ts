@@ -45,11 +45,20 @@ export const buckets: SideClient = {
           context,
           `begin (locking=${oneOf(['optimistic', 'pessimistic'])}) set \`bulk-reader/last\` "${name}" get by bucket \`${BULK_SPACE}\` commit end`,
         );
-      case 'scan':
-        return yield* checkScan(context, `scan by prefix \`${BULK_SPACE}/\``);
+      case 'scan': {
+        const script = `scan by prefix \`${BULK_SPACE}/\``;
+        // It reads each partition at its own moment. The reference model judges each of these reads.
+        if (isDivided(context)) return void (yield* runScript(script));
+        return yield* checkScan(context, script);
+      }
     }
   },
 };
+
+function isDivided({ settings }: RoundContext): boolean {
+  const commands = settings.ranges?.commands ?? [];
+  return commands.some((command) => command.type === 'RegisterKeySpace' && command.keySpace === BULK_SPACE);
+}
 
 function* checkScan({ reach }: RoundContext, script: string): Round {
   const answer = yield* runScript(script);

@@ -151,6 +151,7 @@ it('goes on beyond its default seeds until a goal is reached, or is out of reach
   const system = echo(0);
   const reachedIn = (lucky: number): AnySystem => ({
     ...system,
+    ...{ hasBudget: false },
     sometimes: ['the moon'],
     begin(scenario, context) {
       seeds = Math.max(seeds, scenario.seed);
@@ -205,7 +206,7 @@ it('lets the variables override the options', async () => {
 it('ends at its time or at its signal, also under fake timers', async () => {
   vi.useFakeTimers();
 
-  expect(await seedsOf({ seconds: 1e-9 })).toEqual([1]);
+  expect(await seedsOf({ seconds: 1e-9, profile: 'calm' })).toEqual([1]);
   await expect(seedsOf({ signal: AbortSignal.abort(new Error('too late')) })).rejects.toThrow('too late');
 });
 
