@@ -72,11 +72,6 @@ export interface ApiOptions {
   readonly hasGrpc?: boolean | undefined;
 }
 
-export interface NodeApi extends Api {
-  /** Answers a request that came in on another port, with all checks of the API. */
-  readonly serve: RequestListener;
-}
-
 const PAGE_PATHS = /^\/v1\/(entities\/|(entity-(events|ids)|kv\/watch)\?)/;
 
 const NO_GRPC: GrpcService = { take: (connection) => connection.destroy(), close: () => undefined };
@@ -100,7 +95,7 @@ export async function createApi(
     allowedOrigins = [],
     hasGrpc = true,
   }: ApiOptions = {},
-): Promise<NodeApi> {
+): Promise<Api> {
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security?.audit);
   const limits = openLimits(asked, log, memoryBytes, freeHeap, load);
   const { turns, gate, settings } = limits;
@@ -196,6 +191,7 @@ export async function createApi(
   await app.ready();
   return {
     serve,
+    refusals: () => ({ ...gate.refusals(), ...security?.gate?.refusals() }),
     listen: (address) => listenForClients(app, address),
     async close() {
       isStopping = true;

@@ -37,7 +37,7 @@ export function hosting(
       const stack = thrown instanceof Error ? thrown.stack : undefined;
       seldom.about(stack?.match(/^\s+at .*/m)?.[0] ?? '', (leftOut) =>
         log.warn(
-          { stack, leftOut },
+          { event: 'handler-failed', stack, leftOut },
           `the handler of ${describeEntityKey(key)} has failed: ${textOf(thrown)}`,
         ),
       );

@@ -18,7 +18,7 @@ import {
   REQUIRED_OF_PROCESS,
   type ProcessOptions,
 } from '../service/machines/process-options.js';
-import type { PageOptions } from './live/live-server.js';
+import type { PageOptions } from '../service/live/live-server.js';
 import type { DatabaseEngine } from '../adapter/storage/database.js';
 import { formatAddress, type Address } from '../adapter/support/address.js';
 import { memoryLimit } from '../adapter/support/memory-limit.js';
@@ -74,7 +74,7 @@ export interface ServerOptions extends ProcessOptions {
   readonly threads?: ThreadOptions | undefined;
   /** Settings that replace the defaults; see `wavetank settings`. */
   readonly tuning?: Partial<Omit<NodeOptions, 'node' | 'voters' | 'partitions'>>;
-  /** If set, the node serves a read-only page that shows the cluster. */
+  /** If set, the node serves the live page. It shows the cluster, and can change entities and workflows as far as its user may. */
   readonly page?: PageOptions;
   /** If set, the node takes backups when a client asks. */
   readonly backups?: BackupOptions | undefined;

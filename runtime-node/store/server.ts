@@ -17,12 +17,12 @@ import { createNode } from '../../core/node/node.js';
 import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
 import { DEFAULT_LIMITS } from '../../core/settings/internal-limits.js';
 import { withDefaultTuning } from '../../core/settings/options.js';
-import type { LiveReport } from '../../sim/page/live-report.js';
 import type { Api } from '../service/http/listening.js';
 import { watchSettingsOf } from '../service/http/watch-limits.js';
-import { serveLivePage } from './live/live-server.js';
-import { createMonitor, type Monitor } from './live/monitor.js';
-import { followPlacement } from './live/placement-tables.js';
+import { serveLivePage } from '../service/live/live-server.js';
+import { createMonitor, type Monitor, type MonitoredNode } from '../service/live/monitor.js';
+import { isRequestOfPage, measuring } from './live/requests.js';
+import { storeView, type ViewedStore } from './live/store-view.js';
 import type { ServerStatus } from './protocol/server-status.js';
 import { recordingFolderOf } from '../adapter/recorder/recorder.js';
 import { warnOfOpenAdmin } from '../service/security/admin-guard.js';
@@ -175,7 +175,6 @@ interface Late {
   /** Stops the machine and its watches at once. */
   halt?: () => void;
   retention?: RetentionNode;
-  report?: () => LiveReport | undefined;
 }
 
 interface Opened extends ServerData, ServerPeers {
@@ -194,6 +193,7 @@ interface Services {
   readonly watches: WatchService;
   readonly backups: BackupService | undefined;
   readonly pageUrl: string | undefined;
+  readonly refusals: MonitoredNode['refusals'];
 }
 
 /** Opens all services for clients. */
@@ -235,7 +235,7 @@ async function openServices(opened: Opened): Promise<Services> {
   parts.add('tracing', tracing && (() => tracing.close()));
   const served = threads?.direct.serving(nodeService) ?? nodeService;
   const backend = {
-    ...(monitor?.measuring(served) ?? served),
+    ...(monitor === undefined ? served : measuring(served, monitor.traffic)),
     watches,
     backups,
     tracing,
@@ -260,13 +260,24 @@ async function openServices(opened: Opened): Promise<Services> {
       threads?.direct.stop();
     }),
   );
+  const { workflowTypes } = typesOf(options);
+  const isForApi = (method: string, url: string): boolean => isRequestOfPage(method, url, workflowTypes);
   const page =
     options.page &&
-    (await serveLivePage(options.page, options, { report: () => late.report?.(), api: api.serve }, security));
+    monitor &&
+    (await serveLivePage(options.page, options, { monitor, isForApi, api: api.serve }, security));
   parts.add('page', page && (() => page.close()));
   late.client = await api.listen(options.clientAddress);
   if (options.adminApiKeys === undefined && security.gate === undefined) warnOfOpenAdmin(late.client, log);
-  return { nodeService, watches, backups, pageUrl: page?.url };
+  return { nodeService, watches, backups, pageUrl: page?.url, refusals: api.refusals };
+}
+
+function typesOf(options: ServerOptions): ViewedStore['types'] {
+  const types = entitiesIn(options.entities);
+  return {
+    entityTypes: types.map(({ name }) => name),
+    workflowTypes: types.flatMap(({ name, isWorkflow }) => (isWorkflow ? name : [])),
+  };
 }
 
 /** Starts the machine, and gives it to the services. */
@@ -277,7 +288,7 @@ function run(
   onFatal: (reason: string) => void,
 ): Server {
   const { options, nodeOptions, storage, recorder, threads, transport, monitor, parts, late } = opened;
-  const { nodeService, watches, backups, pageUrl } = services;
+  const { nodeService, watches, backups, pageUrl, refusals } = services;
   const { log, platform } = options;
   const plain = createNode(opened.machineOptions);
   const machine = platform?.watchMachine(plain, opened.machineOptions) ?? plain;
@@ -327,13 +338,8 @@ function run(
     ),
     log,
   };
-  const placement = followPlacement(nodeService);
-  const types = {
-    entityTypes: entitiesIn(options.entities).map(({ name }) => name),
-    workflowTypes: entitiesIn(options.entities).flatMap(({ name, isWorkflow }) => (isWorkflow ? name : [])),
-  };
-  late.report = () =>
-    monitor && { ...monitor.report(nodeOptions, host, diskSpace()), placement: placement(), ...types };
+  const viewed = { options: nodeOptions, host, backend: nodeService, links: transport, diskSpace };
+  parts.add('page', monitor?.follow({ view: storeView({ ...viewed, types: typesOf(options) }), refusals }));
   parts.add('observers', watchLeadership(host.state, log));
   parts.add('observers', watchMembership(nodeOptions, host.state, log));
   parts.add('observers', watchStall(nodeOptions, storage.folder, host, log));

@@ -1,8 +1,8 @@
 /** The reports of a real node, as a timeline with one event for each report. */
 
+import { allPartitions, changesOf, isReady } from '../live/changes.js';
+import type { LiveMember, LiveReport } from '../live/report.js';
 import { OF_NODES } from '../scenario/wording.js';
-import { describeMs } from '../story/rows.js';
-import type { LiveReport } from './live-report.js';
 import type { Mark, NodePicture } from './protocol.js';
 import { thinned } from './run-frame.js';
 import { locate } from './run.js';
@@ -11,27 +11,32 @@ import { wordsOf } from './words.js';
 
 /** The maximum number of reports that are kept, which covers half an hour. Of older reports only the times are kept. */
 const MAX_REPORTS = 1_800;
+const MARKS = { trouble: 'crash', recovery: 'start', leader: 'leader' } as const;
 
 export function liveSession(): Session {
   const events: { readonly at: number }[] = [];
   const reports: LiveReport[] = [];
-  const marks: Mark[] = [];
+  let marks: readonly Mark[] = [];
+
+  function add(report: LiveReport): void {
+    const last = reports.at(-1);
+    const atUs = last === undefined ? 0 : (events.at(-1)?.at ?? 0) + msBetween(last, report) * 1_000;
+    const n = events.push({ at: atUs });
+    if (reports.push(report) > MAX_REPORTS) reports.shift();
+    const changes = last === undefined ? [] : changesOf(last, report);
+    marks = [
+      ...marks.filter((mark) => mark.n > n - MAX_REPORTS),
+      ...changes.map(({ type, text }) => ({ type: MARKS[type], text, n, atUs })),
+    ];
+  }
+
   return {
     start: {},
     handle(command) {
       if (command.type !== 'Report') return undefined;
-      const report = command.report as LiveReport | null;
-      if (report?.wavetank !== 'live' || report.format !== 1) {
+      if (!command.reports.every(isReport))
         throw new Error('The node sends a report that this page cannot read. Load the page again.');
-      }
-      const last = reports.at(-1);
-      // Advance by at least 1 ms, because the node's wall clock may have been set back.
-      const atUs =
-        last === undefined ? 0 : (events.at(-1)?.at ?? 0) + Math.max(1, report.atMs - last.atMs) * 1_000;
-      const n = events.push({ at: atUs });
-      if (reports.push(report) > MAX_REPORTS) reports.shift();
-      if (last !== undefined)
-        marks.push(...changesOf(last, report).map((change) => ({ ...change, n, atUs })));
+      for (const report of command.reports) add(report);
       return undefined;
     },
     approach: () => false,
@@ -43,14 +48,13 @@ export function liveSession(): Session {
       const wanted = locate(events, endUs, position);
       const at = wanted.n > dropped ? wanted : locate(events, endUs, { n: dropped + 1 });
       const live = reports[at.n - 1 - dropped];
-      const groups = live?.partitions.map(({ partition }) => partition) ?? [];
-      // Fall back to the first partition if the node has no replica of the chosen one.
+      const groups = live === undefined ? [] : allPartitions(live).map(({ partition }) => partition);
       const group = groups.includes(chosen) ? chosen : (groups[0] ?? chosen);
       return {
-        title: live === undefined ? 'Live cluster' : `Live cluster, as node ${live.node} sees it`,
+        title: live === undefined ? 'Live cluster' : titleOf(live),
         notes: [],
         ...at,
-        place: `Report ${at.n} of ${events.length}, ${describeMs(at.atUs / 1_000)}`,
+        place: `Report ${at.n} of ${events.length}${live === undefined ? '' : `, ${timeOfDay(live.atMs)} UTC`}`,
         words: wordsOf(OF_NODES, live?.members.map(({ node }) => node) ?? []),
         count: events.length,
         endUs,
@@ -58,41 +62,67 @@ export function liveSession(): Session {
         marks: thinned(marks, endUs),
         groups,
         group,
-        cluster: { nodes: live === undefined ? [] : nodesOf(live, group), flights: [], cuts: [] },
+        cluster: {
+          nodes: live?.members.map((member) => pictureOf(member, live, group)) ?? [],
+          flights: [],
+          cuts: [],
+        },
         ...(live && { live }),
       };
     },
   };
 }
 
-function changesOf(before: LiveReport, after: LiveReport): readonly Pick<Mark, 'type' | 'text'>[] {
-  const lost = after.members.filter(
-    ({ isReachable }, i) => isReachable === false && before.members[i]?.isReachable !== false,
-  );
-  const leaders = new Map(before.partitions.map(({ partition, leader }) => [partition, leader]));
-  const led = after.partitions.filter(
-    ({ partition, leader }) => leader !== null && leader !== leaders.get(partition),
-  );
-  return [
-    ...lost.map(({ node }) => ({ type: 'crash', text: `node ${node} cannot be reached` }) as const),
-    ...led.map(
-      ({ partition, leader }) =>
-        ({ type: 'leader', text: `node ${leader} leads group ${partition}` }) as const,
-    ),
-  ];
+function isReport(given: unknown): given is LiveReport {
+  const report = given as LiveReport | null;
+  return report?.wavetank === 'live' && report.format === 2;
 }
 
-function nodesOf({ node: reporter, members, partitions }: LiveReport, group: number): readonly NodePicture[] {
-  const shown = partitions.find(({ partition }) => partition === group);
-  return members.map(({ node, address, status, isReachable, leads }) => {
-    // Followers do not talk to each other, so one cannot tell whether another is up.
-    const other = isReachable === null ? 'unknown' : 'follower';
-    const seen = isReachable === false ? 'unreachable' : shown?.leader === node ? 'leader' : other;
-    return {
-      node,
-      role: node === reporter ? (shown?.role ?? 'up') : seen,
-      facts: { leads, status, address },
-      log: [],
-    };
-  });
+/** At least 1 ms, because the wall clock of a restarted node may have been set back. */
+function msBetween(last: LiveReport, next: LiveReport): number {
+  return Math.max(1, last.run === next.run ? next.uptimeMs - last.uptimeMs : next.atMs - last.atMs);
+}
+
+function titleOf({ system, node }: LiveReport): string {
+  return `Live cluster${system.type === 'store' ? '' : ` of "${system.name}"`}, as node ${node} sees it`;
+}
+
+function timeOfDay(atMs: number): string {
+  return [(atMs / 3_600_000) % 24, (atMs / 60_000) % 60, (atMs / 1_000) % 60]
+    .map((count) => String(Math.floor(count)).padStart(2, '0'))
+    .join(':');
+}
+
+function pictureOf(member: LiveMember, live: LiveReport, group: number): NodePicture {
+  const { node, address, status, kind, leads, isAvoided } = member;
+  const warnings = [
+    ...(node === live.node && !isReady(live) ? ['not ready'] : []),
+    ...(isAvoided ? ['avoided'] : []),
+  ];
+  return {
+    node,
+    role: roleOf(member, live, group),
+    caption: warnings[0] ?? kind,
+    hasWarning: warnings.length > 0,
+    facts: {
+      ...(leads !== undefined && { leads: leads ?? '?' }),
+      ...(kind !== undefined && { kind }),
+      status: [status ?? [], warnings].flat().join(', '),
+      address,
+    },
+    log: [],
+  };
+}
+
+/** `up` stands for a node that answers, and whose role the reporting node does not know. */
+function roleOf({ node, isReachable }: LiveMember, live: LiveReport, group: number): string {
+  if (!isReachable) return 'unreachable';
+  const { system, partitions } = live;
+  if (system.type === 'machine') return node === live.node && system.isLeader ? 'leader' : 'up';
+  const own = partitions.find(({ partition }) => partition === group);
+  if (node === live.node && own !== undefined) return own.role;
+  const { leader, replicas = [] } = allPartitions(live).find(({ partition }) => partition === group) ?? {};
+  if (leader === node) return 'leader';
+  if (!replicas.includes(node)) return replicas.length === 0 ? 'up' : 'no replica';
+  return typeof leader === 'number' ? 'follower' : 'up';
 }

@@ -4,6 +4,7 @@
  */
 
 import type { CostPoint } from '../costs/table.js';
+import type { LiveReport } from '../live/report.js';
 import type { ManualRequest } from '../scenario/intervention.js';
 import type { Wording } from '../scenario/wording.js';
 import type { BugNotes } from '../story/bug-notes.js';
@@ -15,7 +16,6 @@ import type { PathStep } from '../trace/show.js';
 import type { ProbabilityPoint } from '../why/probability.js';
 import type { Failure } from '../world/state.js';
 import type { Action } from './actions.js';
-import type { LiveReport } from './live-report.js';
 
 export interface GivenFile {
   readonly name: string;
@@ -41,7 +41,7 @@ export type Command =
   | { readonly type: 'Press'; readonly key: string }
   | ({ readonly type: 'Measure' } & CostPlan)
   | { readonly type: 'Solve' | 'Estimate' | 'Undo' }
-  | { readonly type: 'Report'; readonly report: unknown };
+  | { readonly type: 'Report'; readonly reports: readonly unknown[] };
 
 /**
  * A position in a run: after event `n`, or at the time `atUs`. With both, the time lies between event `n` and the next. With
@@ -263,6 +263,9 @@ export interface NodePicture extends Required<Drawing> {
   /** The names of the `facts` whose values the shown event has changed. */
   readonly changed?: readonly string[];
   readonly timers?: readonly RunningTimer[];
+  /** Stands in the node's circle, in place of its first fact. */
+  readonly caption?: string | undefined;
+  readonly hasWarning?: boolean;
   /** With a failure: the parts of long fields in which the nodes differ. They stand for the fact that is named by `of`. */
   readonly parts?: readonly { readonly of: string; readonly path: string; readonly text: string }[];
 }

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { createClient, readRecording } from '../../runtime-node/index.js';
-import type { LiveReport } from '../../sim/page/live-report.js';
+import type { LiveReport } from '../../sim/live/report.js';
 import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
 
@@ -46,7 +46,10 @@ test('the page shows a dead member, and a redacted recording has the story but n
     ((await (await fetch(url)).json()) as LiveReport).members.map(({ isReachable }) => isReachable);
   await expect
     .poll(() => Promise.all(pages.map(reachable)), LONG_TIMEOUT)
-    .toContainEqual([true, true, false]);
+    .toEqual([
+      [true, true, false],
+      [true, true, false],
+    ]);
   await Promise.all([1, 2].map((node) => cluster.kill(node)));
   const { stdout } = await promisify(execFile)(
     process.execPath,

@@ -11,10 +11,10 @@ const CORE_STORE = `wire/fields.ts keys operations entities workflows script par
   transactions watches messages wire settings actors node feed backup recovery`;
 
 const SIM_FRAMEWORK = `check scenario world workload faults schedule trace story/rows.ts system check/history-files story costs recording sweep shrink hand why
-  explore arbitraries replicated`;
+  explore arbitraries replicated live`;
 
 const ADAPTER = 'libraries support tls host storage transport upgrades recorder';
-const SERVICE = 'modules http security effects client machine-clients machines sweep check';
+const SERVICE = 'modules http security live effects client machine-clients machines sweep check';
 const STORE = `protocol browser client node-host.ts observe ranges watches backups recovery
   upgrades retention service rest grpc/messages endpoints replicated grpc
   threads live . embedded simulated`;

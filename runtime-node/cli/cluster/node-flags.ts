@@ -196,7 +196,8 @@ export const NODE_FLAGS = {
     parser: atLeast(256),
   },
   '--page [host:port]': {
-    about: 'serve a read-only web page that shows the cluster (default: 127.0.0.1, one port above --client)',
+    about:
+      'serve the live page, which shows the cluster and its data, and can cancel workflows and drop messages (default: 127.0.0.1, one port above --client)',
     parser: hostAndPort,
   },
   '--threads <number>': {

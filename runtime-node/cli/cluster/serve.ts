@@ -16,7 +16,7 @@ import { backupOptionsOf } from './backup-flags.js';
 import { limitYoungGeneration, tuneV8ForServer } from './engine.js';
 import { checkMachineFlags } from './machine-flags.js';
 import { NODE_FLAGS, type ServeFlags } from './node-flags.js';
-import { defaultPageAddress, refusePageOfMachine } from './page-flag.js';
+import { defaultPageAddress } from './page-flag.js';
 import { recordOptionsOf } from './record-flags.js';
 import { restartInNewProcess, resumeAfterRestart } from './restart.js';
 import { nodeAuthOf, securityFilesOf } from './security-flags.js';
@@ -75,7 +75,6 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   resumeAfterRestart();
   const service = await serviceOf(flags.system, command);
   const page = flags.page === true ? defaultPageAddress(flags.client) : flags.page;
-  if (page !== undefined) refusePageOfMachine(service, command);
   const record = recordOptionsOf(flags, command);
   const count = threadCountOf(flags, { service, record, memoryBytes }, command);
   const backups = backupOptionsOf(flags, command);

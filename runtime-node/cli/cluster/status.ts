@@ -2,10 +2,10 @@
 
 import { Command } from 'commander';
 
-import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
+import type { Notice } from '../../../sim/live/report.js';
+import { noticesOf } from '../../service/live/notices.js';
 import { createClient } from '../../store/client/client.js';
 import { askStatus, type NodeReport } from '../../store/client/status-client.js';
-import { CLOCK_REMEDY, distanceInWords } from '../../store/observe/clock-words.js';
 import type { PlacementReport } from '../../store/protocol/placement-report.js';
 import { moveTable, partitionTable, rangeTable } from '../../store/protocol/placement-tables.js';
 import { codeOfRefusal } from '../../adapter/support/refusal.js';
@@ -136,56 +136,23 @@ function render(reports: readonly NodeReport[], partitions: readonly PartitionVi
         ? pc.yellow(agreement)
         : pc.red(agreement === 'differ' ? 'DIFFER' : agreement),
   ]);
-  const nodeTable = `${table(['node', 'endpoint', 'pid', 'up', 'data'], nodes)}${whoWaits(reports)}${warningsOf(reports)}${pendingUpgrade(reports)}`;
+  const nodeTable = `${table(['node', 'endpoint', 'pid', 'up', 'data'], nodes)}${noticeLines(reports, 'not ready', 'warning', 'upgrade')}`;
   if (rows.length === 0 && reports.some(isRefusal)) return nodeTable;
   if (rows.length === 0) return `${nodeTable}\n${pc.red('No node answers.')}${howToStart(reports)}\n`;
-  return `${nodeTable}\n${wrongClocks(reports)}${table(['partition', 'leader', 'term', 'commit', 'applied', 'keys', 'replicas'], rows)}`;
+  const clocks = noticeLines(reports, 'clock');
+  return `${nodeTable}\n${clocks === '' ? '' : `${clocks}\n`}${table(['partition', 'leader', 'term', 'commit', 'applied', 'keys', 'replicas'], rows)}`;
 }
 
-function wrongClocks(reports: readonly NodeReport[]): string {
-  const lines = reports.flatMap((report) => {
-    if (report.type === 'Unreachable' || report.status.clock?.wrong !== true) return [];
-    const { node, clock } = report.status;
-    return [
-      `${pc.yellow(`The wall clock of node ${node} is ${distanceInWords(clock.aheadMs)} the others`)}: ${CLOCK_REMEDY}.\n`,
-    ];
-  });
-  return lines.length === 0 ? '' : `${lines.join('')}\n`;
+/** By type, and then by node. What several nodes say in the same words is printed once. */
+function noticeLines(reports: readonly NodeReport[], ...types: readonly Notice['type'][]): string {
+  const notices = reports.flatMap((report) => (report.type === 'Reached' ? noticesOf(report.status) : []));
+  const texts = types.flatMap((wanted) => notices.flatMap(({ type, text }) => (type === wanted ? text : [])));
+  return [...new Set(texts)].map((text) => `${pc.yellow(text)}\n`).join('');
 }
 
 /** Whether the node answered, but refused the credentials. */
 function isRefusal(report: NodeReport): boolean {
   return report.type === 'Unreachable' && codeOfRefusal(report.reason) !== 'invalidInput';
-}
-
-function warningsOf(reports: readonly NodeReport[]): string {
-  const statuses = reports.flatMap((report) => (report.type === 'Reached' ? report.status : []));
-  const lines = statuses.flatMap(({ node, warnings = [] }) =>
-    warnings.map((warning) => `node ${node}: ${warning}`),
-  );
-  return lines.map((line) => `${pc.yellow(`warning: ${line}`)}\n`).join('');
-}
-
-/** Nodes that are not ready, and why. */
-function whoWaits(reports: readonly NodeReport[]): string {
-  const reasons = reports.flatMap((report) => {
-    if (report.type !== 'Reached') return [];
-    const { node, identity, notReady } = report.status;
-    if (identity !== undefined && identity.phase !== 'running')
-      return [`${identity.phase}: ${identity.reason}`];
-    return notReady === undefined ? [] : [`node ${node} is not ready: ${notReady}`];
-  });
-  return reasons.map((reason) => `${pc.yellow(reason)}\n`).join('');
-}
-
-function pendingUpgrade(reports: readonly NodeReport[]): string {
-  const isPending = reports.some(
-    (report) =>
-      report.type === 'Reached' && (report.status.clusterVersion ?? CLUSTER_VERSION) < CLUSTER_VERSION,
-  );
-  const note =
-    'An upgrade is pending: the cluster uses the formats of an earlier release. See `wavetank upgrade status`.';
-  return isPending ? `${pc.yellow(note)}\n` : '';
 }
 
 function howToStart(reports: readonly NodeReport[]): string {

@@ -24,7 +24,6 @@ import { backupOptionsOf } from './backup-flags.js';
 import { viewPartitions } from './cluster-view.js';
 import { checkMachineFlags } from './machine-flags.js';
 import { FORWARDED_FLAGS, type ForwardedFlags } from './node-flags.js';
-import { refusePageOfMachine } from './page-flag.js';
 import { recordOptionsOf } from './record-flags.js';
 import { clientVariables, refuseBadSecurity } from './security-flags.js';
 import { serviceOf } from './serve.js';
@@ -68,7 +67,7 @@ export function upCommand(): Command {
     .option('--data <folder>', 'where the nodes keep their data, in node-1, node-2 …', '.wavetank')
     .option(
       '--page',
-      'each node serves a read-only web page that shows the cluster, one port above its clients',
+      'each node serves the live page, one port above its clients. It shows the cluster and its data, and can cancel workflows and drop messages',
     )
     .option('--verbose', 'show all that the nodes log')
     .addHelpText(
@@ -117,7 +116,6 @@ async function up(given: UpFlags, command: Command): Promise<void> {
         `For example --client-port ${DEFAULT_CLIENT_PORT}.`,
     );
   }
-  if (flags.page === true) refusePageOfMachine(service, command);
   const record = recordOptionsOf(flags, command);
   // Report bad flags once here, instead of in every node.
   backupOptionsOf(flags, command);

@@ -26,6 +26,8 @@ import {
   statusText,
   stepTable,
   whyStuck,
+  whyUnchanged,
+  type RunChange,
   type ListedRun,
   type RunDescription,
   type RunFilter,
@@ -267,7 +269,7 @@ async function show(handle: Run, { last, open }: ShowFlags): Promise<CommandResu
 async function change(
   client: ApplicationClient,
   address: EntityAddress,
-  verb: 'signal' | 'cancel' | 'cancel again' | 'terminate' | 'resume' | 'accept',
+  verb: RunChange,
   act: (run: Run) => Promise<Acceptance | void>,
 ): Promise<CommandResult> {
   const run = runAt(client, address);
@@ -275,7 +277,7 @@ async function change(
   // the check.
   const before = await run.describe({ steps: 0 }).catch((error: unknown) => {
     if (!isWavetankError(error) || error.code !== 'permissionDenied') throw error;
-    return { status: 'not allowed' };
+    return { status: 'not allowed' } as const;
   });
   if (before === undefined)
     return no(verb === 'signal' ? `${NO_SUCH_RUN}. ${NO_EARLY_SIGNAL}` : NO_SUCH_RUN, 'notFound');
@@ -286,14 +288,11 @@ async function change(
   } catch (error) {
     return refusal(error, verb === 'resume' && status === 'failed' ? whyStillFailed : undefined);
   }
-  if (status === 'done' || status === 'cancelled') {
-    const effect = verb === 'signal' ? ', so the signal had no effect' : '';
-    return done(`unchanged: the run was already ${status}${effect}`, 'unchanged', { status });
-  }
-  if (verb === 'cancel' && status === 'running' && 'isCancelling' in before) {
+  const unchanged = before.status === 'not allowed' ? undefined : whyUnchanged(before, verb);
+  if (unchanged !== undefined) {
     const remedy =
-      'If it runs its clean-up, wait. If its code has caught the cancellation, give --again. `workflow show` has its steps';
-    return done(`unchanged: the run was cancelled before. ${remedy}`, 'unchanged', { status });
+      '. If it runs its clean-up, wait. If its code has caught the cancellation, give --again. `workflow show` has its steps';
+    return done(`unchanged: ${unchanged}${status === 'running' ? remedy : ''}`, 'unchanged', { status });
   }
   if (accepted === undefined) return standing(run, verb === 'cancel' || verb === 'cancel again');
   const { unfit: reason, ...json } = accepted;

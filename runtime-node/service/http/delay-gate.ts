@@ -229,6 +229,11 @@ export class DelayGate {
     return () => clearInterval(timer);
   }
 
+  refusals(): Record<'overloaded' | 'abandoned', number> {
+    const { queueing, full, abandoned } = this.refused;
+    return { overloaded: queueing + full, abandoned };
+  }
+
   metrics(): readonly MetricFamily[] {
     this.advance(performance.now());
     const refusals = counter('wavetank_requests_refused_total', REFUSED_HELP, 0);

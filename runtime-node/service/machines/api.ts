@@ -1,6 +1,7 @@
 /** The HTTP routes of a user's machine: requests, probes and metrics. */
 
-import { fastify } from 'fastify';
+import type { IncomingMessage } from 'node:http';
+import { fastify, type FastifyRequest } from 'fastify';
 import { writeValue } from '../../../core/data/tagged-json.js';
 import { RequestFailed } from '../../../core/machine/bad-requests.js';
 import type { Caller } from '../../../core/machine/caller.js';
@@ -17,16 +18,18 @@ import { listenForClients, type Api } from '../http/listening.js';
 import { NO_SCHEMAS } from '../http/no-schemas.js';
 import { createSend } from '../http/send.js';
 import { createSharedPort } from '../http/shared-port.js';
+import type { Traffic } from '../live/traffic.js';
 import { ACCESS_ROUTES, type AccessContext } from '../security/access-routes.js';
 import { createAdminGuard } from '../security/admin-guard.js';
 import { guardRoutes } from '../security/http-guard.js';
 import { addRoutes, needs, type Route, type RouteTable } from '../security/routes.js';
 import type { Security } from '../security/security.js';
 import { gauge, METRICS_TYPE, renderMetrics, type MetricFamily } from '../../adapter/support/exposition.js';
-import { createHistogram } from '../../adapter/support/histogram.js';
+import { createDurations } from '../../adapter/support/histogram.js';
 import { AVOID_HEADER } from '../../adapter/support/avoid-header.js';
 import type { Log } from '../../adapter/support/log.js';
 import { BadRequest, Overloaded } from '../../adapter/support/problem.js';
+import { AccessRefused } from '../../adapter/support/refusal.js';
 import { processFamilies } from '../../adapter/support/process-metrics.js';
 import { withRefusal } from '../../adapter/transport/refusal.js';
 import { readyFamily } from '../../adapter/host/common-metrics.js';
@@ -56,6 +59,12 @@ export interface MachineRoutes {
   /** How long the request may wait on purpose, beyond `requestTimeoutMs`. */
   waitMsOf?(request: unknown): number;
   statusOf?(answer: unknown): number;
+  /** The name under which the live page counts a valid request. */
+  operationOf(request: unknown): string;
+  /** For each of the `count` parts of a request: its code if it was not served, and otherwise undefined. */
+  failuresIn(answer: unknown, count: number): readonly (string | undefined)[];
+  /** Whether a valid request changes nothing and does not wait. The live page may send only those. */
+  isRead?(request: unknown): boolean;
   whyNotReady?(state: unknown): string | undefined;
   /** Whether clients should prefer another node. */
   isAvoided?(state: unknown): boolean;
@@ -80,11 +89,23 @@ export interface MachineApiOptions {
   /** The routes and metrics that every kind of machine has from its host. */
   readonly common: { readonly routes: RouteTable<Route<MachineContext>>; metrics(): readonly MetricFamily[] };
   readonly requestTimeoutMs: number;
+  readonly traffic: Traffic | undefined;
   readonly log: Log;
 }
 
 const NOT_THE_STORE =
   'this node runs a replicated service or your own machine, and not the store. Send its requests to POST /v1/ask';
+
+const ONLY_READS = 'the live page takes only reads; send other requests to the port for clients';
+/** By HTTP status, the code of a request without an answer of the machine. */
+const CODES: Readonly<Record<number, string>> = {
+  400: 'invalidInput',
+  403: 'permissionDenied',
+  421: 'misdirected',
+  422: 'handlerFailed',
+  429: 'heapFull',
+  503: 'unavailable',
+};
 
 export async function createMachineApi(options: MachineApiOptions): Promise<Api> {
   const { host, log, requestTimeoutMs, security, own, common, transport, adminApiKeys, about, backups } =
@@ -105,8 +126,9 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   const callerOf = guardRoutes(app, security);
   const bodies = acceptJsonBodies(app, limits);
   const send = createSend(limits.sending, settings.maxSendingBytes);
-  const durations = createHistogram();
+  const durations = createDurations();
   const statuses = new Map<number, number>();
+  const ofPage = new WeakSet<IncomingMessage>();
 
   dropLeftCallers(app, limits);
 
@@ -134,19 +156,47 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
     } finally {
       clearTimeout(timer);
       gate.end(startedAt, work ?? 0);
-      durations.add(performance.now() - startedAt);
     }
   }
 
-  /** The transport counts all peers. So a machine that knows its voters decides by itself, and a refusal only explains. */
-  async function whyNotReady(): Promise<string | undefined> {
-    if (own.whyNotReady !== undefined)
-      return withRefusal(own.whyNotReady(host.state()), transport.whyRefused());
-    await transport.tried();
-    return transport.whyRefused();
+  /** Checks the request of a client, and gives it to the machine. Each is counted, however it ends. */
+  async function askForClient(request: FastifyRequest): Promise<unknown> {
+    const startedAt = performance.now();
+    let [operation, parts] = ['any', 1];
+    const count = (failures: readonly (string | undefined)[]): void => {
+      const tookMs = performance.now() - startedAt;
+      durations.add(tookMs, failures.includes(undefined));
+      for (const failure of failures) options.traffic?.add(operation, '', tookMs, failure);
+    };
+    try {
+      const data = dataIn(request);
+      const problem = own.problemWith(data);
+      if (problem !== undefined) throw new BadRequest(problem);
+      if (ofPage.has(request.raw) && own.isRead?.(data) !== true) throw new BadRequest(ONLY_READS, 403);
+      const work = own.workIn?.(data) ?? 1;
+      [operation, parts] = [own.operationOf(data), Math.max(1, work)];
+      const busy = own.whyBusy?.();
+      if (busy !== undefined) throw new BadRequest(`${NOTHING.executed}: ${busy}`, 429);
+      const user = callerOf(request)?.user();
+      const caller = user && { user: user.name, ...(user.claims && { claims: user.claims }) };
+      const key = request.headers['idempotency-key'];
+      const keyed = key === undefined ? data : (own.withKey?.(data, String(key)) ?? data);
+      const answer = await ask((caller && own.withCaller?.(keyed, caller)) ?? keyed, work);
+      count(own.failuresIn(answer, parts));
+      return answer;
+    } catch (error) {
+      const code = (error instanceof BadRequest ? CODES[error.status] : undefined) ?? 'errored';
+      // The two gates count their own refusals.
+      if (!(error instanceof Overloaded || error instanceof AccessRefused))
+        count(Array.from({ length: parts }, () => code));
+      throw error;
+    }
   }
 
-  const whyNoRequests = async (): Promise<string | undefined> => own.whyBusy?.() ?? (await whyNotReady());
+  async function whyNoRequests(): Promise<string | undefined> {
+    if (own.whyNotReady === undefined) await transport.tried();
+    return whyNotReadyNow(own, host.state(), transport.whyRefused());
+  }
 
   async function metrics(): Promise<string> {
     const samples = [...statuses].map(([code, value]) => ({ labels: { code }, value }));
@@ -160,7 +210,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       },
       {
         name: 'wavetank_request_duration_seconds',
-        help: 'How long the machine took.',
+        help: 'How long the requests of clients took. The result is `served` or `failed`.',
         type: 'histogram',
         samples: durations.samples({}),
       },
@@ -188,19 +238,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       ...needs('machine:ask'),
       options: DATA_ROUTE,
       rest: () => async (request, reply) => {
-        const data = dataIn(request);
-        const problem = own.problemWith(data);
-        if (problem !== undefined) throw new BadRequest(problem);
-        const busy = own.whyBusy?.();
-        if (busy !== undefined) throw new BadRequest(`${NOTHING.executed}: ${busy}`, 429);
-        const user = callerOf(request)?.user();
-        const caller = user && { user: user.name, ...(user.claims && { claims: user.claims }) };
-        const key = request.headers['idempotency-key'];
-        const keyed = key === undefined ? data : (own.withKey?.(data, String(key)) ?? data);
-        const answer = await ask(
-          (caller && own.withCaller?.(keyed, caller)) ?? keyed,
-          own.workIn?.(data) ?? 1,
-        );
+        const answer = await askForClient(request);
         return send(reply.code(own.statusOf?.(answer) ?? 200), writeValue(answer, 'answer'));
       },
     },
@@ -224,6 +262,11 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   addRoutes(app, routes, { security, callerOf, ask, about, state: () => host.state() }, guard, NOT_THE_STORE);
   await app.ready();
   return {
+    serve(request, response) {
+      ofPage.add(request);
+      app.server.emit('request', request, response);
+    },
+    refusals: () => ({ ...gate.refusals(), ...security.gate?.refusals() }),
     listen: (address) => listenForClients(app, address),
     async close() {
       sharedPort.close();
@@ -231,4 +274,16 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       limits.close();
     },
   };
+}
+
+/** The transport counts all peers. So a machine that knows its voters decides by itself, and the peers' refusal only explains. */
+export function whyNotReadyNow(
+  own: MachineRoutes,
+  state: unknown,
+  refusal: string | undefined,
+): string | undefined {
+  return (
+    own.whyBusy?.() ??
+    (own.whyNotReady === undefined ? refusal : withRefusal(own.whyNotReady(state), refusal))
+  );
 }

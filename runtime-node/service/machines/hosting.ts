@@ -24,7 +24,7 @@ import { storedMembers } from '../../../core/replicated/stored-members.js';
 import { longWaitMsOf } from '../../../core/replicated/watches.js';
 import { APPEND_FALLBACK_MS, MIN_APPEND_FALLBACK_MS } from '../../../core/raft/defaults.js';
 import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
-import type { Deployment } from '../../../sim/system/system.js';
+import type { AnySystem, Deployment } from '../../../sim/system/system.js';
 import type { Executor } from '../../adapter/host/effect-executor.js';
 import type { HeapAdvice, HeapGuard } from '../../adapter/host/heap-watch.js';
 import type { Host } from '../../adapter/host/host.js';
@@ -34,9 +34,11 @@ import { BadRequest } from '../../adapter/support/problem.js';
 import { reasonOf } from '../../adapter/support/reason.js';
 import { StartRefused } from '../../adapter/support/start-refused.js';
 import type { KnownMember } from '../../adapter/upgrades/peer-versions.js';
+import type { Links } from '../live/replicas.js';
 import { createAddressBook, LOOK_EVERY_MS, rosterAddress, type PeerTransport } from './addresses.js';
 import type { MachineContext, MachineRoutes } from './api.js';
 import { REPLICATED } from './cluster-name.js';
+import { failuresIn, operationOf, ownView, replicatedView, type MachineView } from './live-views.js';
 import { askMembers, OPERATOR_ROUTES } from './operator-routes.js';
 import { mendingRoutes } from './mending-routes.js';
 import type { ProcessOptions } from './process-options.js';
@@ -74,6 +76,7 @@ export interface Hosting extends MachineRoutes {
   ): { watch(state: unknown): void; readonly close: () => void };
   readonly supervise?: Supervision['attach'];
   warnings?(state: unknown): readonly string[];
+  view(state: unknown, links: Links): MachineView;
   handOver?(host: AnyHost): Promise<void>;
   /** The members of the cluster, or why they are not known now. */
   members(ask: MachineContext['ask']): Promise<Members | string>;
@@ -109,7 +112,8 @@ const REPLICATED_HEAP_ADVICE: HeapAdvice = {
 type AnyDeployment = Deployment<unknown, unknown, unknown, unknown, unknown>;
 
 /** @throws StartRefused */
-export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOptions): Hosting {
+export function ownHosting(system: AnySystem, deployment: AnyDeployment, options: ProcessOptions): Hosting {
+  const { node, peers } = options;
   if (peers.size === 0 || [...peers.keys()].some((_, i) => !peers.has(i + 1)))
     throw new StartRefused(
       'the nodes of a machine of your own are fixed and numbered 1, 2, 3 …: name all of them in --peers',
@@ -125,6 +129,9 @@ export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOp
     heapGuard: () => ({ advice: OWN_HEAP_ADVICE, report: (isFull) => void (isHeapFull = isFull) }),
     whyBusy: () => (isHeapFull ? OWN_HEAP_FULL : undefined),
     machineAt: () => byEntry,
+    view: (state, links) => ownView(system, options, state, links),
+    operationOf: () => 'request',
+    failuresIn: (answer) => [isFinal(deployment, answer) ? undefined : 'notFinal'],
     hasWholeLists: byEntry === machine,
     members: () => Promise.resolve({ addresses, version: 0, canChange: false, isSettled: true }),
     problemWith(request) {
@@ -150,6 +157,15 @@ function roleIn(
     return deployment.roleOf?.(node, nodes);
   } catch (error) {
     throw new StartRefused(`${reasonOf(error)} Name that many in --peers`);
+  }
+}
+
+/** The answer has been given, so a `settles` that throws must not fail the request. */
+function isFinal(deployment: AnyDeployment, answer: unknown): boolean {
+  try {
+    return deployment.settles(answer);
+  } catch {
+    return false;
   }
 }
 
@@ -226,6 +242,10 @@ export function replicatedHosting(
       ...[warningOfClocks(state)?.text ?? []].flat(),
     ],
     statusOf,
+    view: (state: ReplicatedState, links) => replicatedView(code, state, links),
+    operationOf: (request: ClientRequest) => operationOf(code, request),
+    failuresIn,
+    isRead: (request: ClientRequest) => 'read' in request && request.seen === undefined,
     whyNotReady,
     isAvoided: (state: ReplicatedState) => state.health?.isAvoided === true,
     isPeerBusy: (state: ReplicatedState) => isPeerBusy(state.health),

@@ -15,6 +15,8 @@ const LOW_PART = 1 / 4;
 
 export interface LowDisk {
   warnings(): readonly string[];
+  /** Undefined before the first reading. */
+  space(): (DiskSpace & { readonly isLow: boolean }) | undefined;
   /** None before the first reading. */
   metrics(): readonly MetricFamily[];
   readonly stop: () => void;
@@ -48,6 +50,7 @@ export function watchLowDisk(folder: string, log: Log, options: LowDiskOptions):
   const interval = setInterval(() => void look().catch(() => undefined), LOOK_EVERY_MS).unref();
   return {
     warnings: () => warnings,
+    space: () => space && { ...space, isLow: warnings.length > 0 },
     metrics: () =>
       space === undefined
         ? []

@@ -17,7 +17,6 @@ import {
   type MayStopAnswer,
 } from '../../adapter/support/member-answers.js';
 import type { MachineContext } from './api.js';
-import { whyNotReady } from './replicated-health.js';
 
 type MemberList = Extract<Answer, { type: 'Members' }>;
 
@@ -74,8 +73,20 @@ export async function askMembers(
 /** The store's `ServerStatus`. */
 function statusOf(context: MachineContext): object {
   const state = stateOf(context);
-  const { raft, replica, applied, digest } = state;
-  const group = {
+  return {
+    ...context.about(),
+    voters: state.raft.config.voters.map(nodeOf).sort((a, b) => a - b),
+    groups: [groupStatusOf(state)],
+  };
+}
+
+export function groupStatusOf({
+  raft,
+  replica,
+  applied,
+  digest,
+}: ReplicatedState): Record<'group' | 'applied' | 'keys', number> & Record<string, unknown> {
+  return {
     group: PARTITION,
     role: raft.role,
     leader: nodeOf(raft.leader),
@@ -87,13 +98,6 @@ function statusOf(context: MachineContext): object {
     snapshotIndex: raft.snapshot?.index ?? 0,
     keys: replica === undefined ? 0 : entriesOf(replica.contents),
     digest,
-  };
-  return {
-    ...context.about(),
-    ...context.security?.status(),
-    voters: raft.config.voters.map(nodeOf).sort((a, b) => a - b),
-    groups: [group],
-    notReady: whyNotReady(state),
   };
 }
 

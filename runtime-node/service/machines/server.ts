@@ -7,6 +7,7 @@ import { effectsFrom } from '../../../core/replicated/calls.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import { MissingCode } from '../../../core/replicated/code.js';
 import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
+import type { NodeView } from '../../../sim/live/report.js';
 import type { AnySystem, System } from '../../../sim/system/system.js';
 import type { Executor } from '../../adapter/host/effect-executor.js';
 import { ownOverflow } from '../../adapter/host/heap-overflow.js';
@@ -25,7 +26,10 @@ import { packageVersion } from '../../adapter/support/version.js';
 import { openTransport } from '../../adapter/transport/transport.js';
 import { refuseOldPeers, versionToJoin } from '../../adapter/upgrades/peer-versions.js';
 import { upgradeFamilies } from '../../adapter/upgrades/reporting.js';
-import { createMachineApi, type MachineBackups } from './api.js';
+import { serveLivePage, type PageOptions } from '../live/live-server.js';
+import { createMonitor } from '../live/monitor.js';
+import { noticesOf, type NodeCondition } from '../live/notices.js';
+import { createMachineApi, whyNotReadyNow, type MachineBackups } from './api.js';
 import { fullClusterName } from './cluster-name.js';
 import { ownHosting, replicatedHosting, type AnyHost } from './hosting.js';
 import { watchLowDisk } from './low-disk.js';
@@ -44,6 +48,8 @@ export interface MachineServerOptions extends ProcessOptions {
   readonly advertised?: Address;
   /** For a replicated service: the peer addresses of running nodes, which a node that joins asks for their cluster version. */
   readonly seeds?: readonly Address[];
+  /** @internal */
+  readonly page?: PageOptions;
   /** @internal */
   readonly hasNoClientPort?: boolean;
   /** @internal */
@@ -73,6 +79,8 @@ export interface MachineServer {
   handOver?(): Promise<void>;
   /** @internal */
   readonly host?: AnyHost;
+  /** @internal */
+  readonly pageUrl?: string | undefined;
 }
 
 /**
@@ -84,7 +92,10 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
   system: System<Settings, State, Message, Request, Answer, Stored>,
   options: MachineServerOptions,
 ): Promise<MachineServer> {
-  type Public = Omit<MachineServerOptions, 'hasNoClientPort' | 'openBackups' | 'startEffects' | 'watch'>;
+  type Public = Omit<
+    MachineServerOptions,
+    'hasNoClientPort' | 'page' | 'openBackups' | 'startEffects' | 'watch'
+  >;
   const known: Record<keyof Public, unknown> = hostOptions(codeIn(system) !== undefined);
   refuseUnknown('startMachineServer', options, { ...known, [REQUIRED]: REQUIRED_OF_PROCESS }, StartRefused);
   return serveMachine(system, options);
@@ -93,8 +104,10 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
 /** For callers that have checked their own options. */
 export async function serveMachine<Settings, State, Message, Request, Answer, Stored>(
   system: System<Settings, State, Message, Request, Answer, Stored>,
-  options: MachineServerOptions,
+  given: MachineServerOptions,
 ): Promise<MachineServer> {
+  const monitor = given.page && createMonitor(given.log);
+  const options = { ...given, log: monitor?.log ?? given.log };
   const { name, deployment } = system as AnySystem;
   const { log, peers } = options;
   if (deployment === undefined)
@@ -107,7 +120,9 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
   if (problem !== undefined) throw new StartRefused(problem);
   const tuning = replicatedTuningOf(options.tuning ?? {});
   const hosting =
-    code === undefined ? ownHosting(deployment, options) : replicatedHosting(code, options, tuning);
+    code === undefined
+      ? ownHosting(system as AnySystem, deployment, options)
+      : replicatedHosting(code, options, tuning);
   const voters = [...peers.keys()].sort((a, b) => a - b);
   if (options.record?.isRedacted === true) {
     throw new StartRefused(
@@ -216,6 +231,16 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
     const backups = await options.openBackups?.(host);
     parts.add('backups', backups?.close);
     let { clientAddress } = options;
+    const condition = (): NodeCondition => ({
+      node,
+      clusterVersion: upgrade.version(),
+      notReady: whyNotReadyNow(hosting, host.state(), transport.whyRefused()),
+      warnings: [
+        ...(security.status().warnings ?? []),
+        ...(hosting.warnings?.(host.state()) ?? []),
+        ...(disk?.warnings() ?? []),
+      ],
+    });
     const api = await createMachineApi({
       ...options,
       security,
@@ -223,7 +248,7 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
       own: hosting,
       backups,
       about: () => ({
-        node,
+        ...condition(),
         pid: process.pid,
         uptimeMs: Math.round(performance.now() - startedAt),
         cluster: options.cluster,
@@ -231,8 +256,6 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
         dataFolder: storage.folder,
         clientAddress: formatAddress(clientAddress),
         peerAddress: formatAddress(transport.address),
-        clusterVersion: upgrade.version(),
-        warnings: [...(hosting.warnings?.(host.state()) ?? []), ...(disk?.warnings() ?? [])],
       }),
       transport,
       common: {
@@ -245,8 +268,24 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
         ],
       },
       requestTimeoutMs,
+      traffic: monitor?.traffic,
     });
     parts.add('api', api.close);
+    const view = (): NodeView => ({
+      node,
+      notices: noticesOf(condition()),
+      ...hosting.view(host.state(), transport),
+      otherPartitions: [],
+      disk: disk?.space() ?? null,
+    });
+    parts.add('page', monitor?.follow({ view, refusals: api.refusals }));
+    const isForApi = (method: string, url: string): boolean =>
+      hosting.isRead !== undefined && method === 'POST' && url === '/v1/ask';
+    const page =
+      options.page &&
+      monitor &&
+      (await serveLivePage(options.page, options, { monitor, isForApi, api: api.serve }, security));
+    parts.add('page', page && (() => page.close()));
     if (options.hasNoClientPort !== true) {
       clientAddress = await api.listen(options.clientAddress);
       const canBeChanged = hosting.routes !== undefined || upgrade.version() < CLUSTER_VERSION;
@@ -257,7 +296,9 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
         `${deployment.roleOf?.(node, peers.size)?.name ?? 'node'} ${node} of "${name}" takes clients on ${formatAddress(clientAddress)}, and keeps its data in ${storage.folder}`,
       );
     }
+    if (page !== undefined) log.info({ page: page.url }, `the live page is at ${page.url}`);
     return {
+      pageUrl: page?.url,
       clientAddress,
       peerAddress: transport.address,
       stop: parts.close,

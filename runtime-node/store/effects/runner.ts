@@ -94,7 +94,7 @@ export function createEffectRunner(options: RunnerOptions): EffectRunner {
     if (!(outcome instanceof Uint8Array))
       seldom.about(attempt.effect, (leftOut) =>
         log.warn(
-          { stack: outcome.stack, leftOut },
+          { event: 'effect-failed', stack: outcome.stack, leftOut },
           `the effect "${attempt.effect}" of ${describeEntityKey(attempt.key)} has failed: ${outcome.reason}`,
         ),
       );

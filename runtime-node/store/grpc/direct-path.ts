@@ -22,7 +22,9 @@ export interface DirectPath {
    * Registers a callback for each request that a worker has executed on this path. Such requests do not pass through the backend,
    * which measures all others.
    */
-  observe(ended: (operation: string, name: string, tookMs: number) => void): void;
+  observe(
+    ended: (operation: string, name: string, tookMs: number, failure: string | undefined) => void,
+  ): void;
 }
 
 export interface ItemReceiver {

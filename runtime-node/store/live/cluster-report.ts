@@ -1,56 +1,74 @@
 /** Describes the cluster's members and partitions for the live page, from the state of one node. */
 
-import type { NodeOptions } from '../../../core/settings/options.js';
-import { radixForEach } from '../../../core/collections/radix-array.js';
-import { NO_NODE } from '../../../core/machine/units.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { mapOfNode } from '../../../core/node/status.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
+import { partitionRecord, partitionsOf } from '../../../core/placement/partition-map.js';
 import { foundingRoster, META_GROUP } from '../../../core/placement/roster.js';
-import type { GroupState, NodeState } from '../../../core/node/state.js';
-import { leaderHintOf, mapOfNode } from '../../../core/node/status.js';
-import { partitionsOf } from '../../../core/placement/partition-map.js';
-import type { LiveMember, LivePartition, LiveReport } from '../../../sim/page/live-report.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
+import { allPartitions } from '../../../sim/live/changes.js';
+import type { LiveMember, NodeView, PartitionLeader } from '../../../sim/live/report.js';
+import { noticesOf } from '../../service/live/notices.js';
+import { conditionOf, describeReplica, type Links } from '../../service/live/replicas.js';
+import { healthReportOf } from '../observe/health-report.js';
+import type { PlacementReport } from '../protocol/placement-report.js';
+import type { ServerStatus } from '../protocol/server-status.js';
 
-/** @param nowMs the present time on the node's monotonic clock. */
+export interface SeenCluster {
+  readonly state: NodeState;
+  readonly status: ServerStatus;
+  readonly links: Links;
+  /** It has the leaders of the partitions of which this node has no replica. */
+  readonly placement: PlacementReport | undefined;
+}
+
 export function reportCluster(
   options: NodeOptions,
-  state: NodeState,
-  nowMs: number,
-): Pick<LiveReport, 'members' | 'partitions'> {
-  const partitions: LivePartition[] = [];
-  radixForEach(state.groups, (group) => partitions.push(reportPartition(group)));
-  const leaders = [META_GROUP, ...partitionsOf(mapOfNode(options, state))].map((group) =>
-    leaderHintOf(options, state, group),
+  { state, status, links, placement }: SeenCluster,
+): Omit<NodeView, 'system' | 'disk'> {
+  const health = healthReportOf(state, options.node);
+  const partitions = status.groups.flatMap((row) => {
+    const group = radixGet(state.groups, row.group);
+    return group === undefined ? [] : describeReplica(row, group.raft, nodeOfMember);
+  });
+  const map = mapOfNode(options, state);
+  const placed = new Map(placement?.partitions.map((one) => [one.partitionId, one]));
+  const otherPartitions = partitionsOf(map)
+    .filter((partition) => radixGet(state.groups, partition) === undefined)
+    .map((partition): PartitionLeader => {
+      const { leader, replicas } = placed.get(partition) ?? {};
+      // The placement learns only after some seconds that a leader has gone.
+      const isKnown =
+        leader === null || (leader !== undefined && conditionOf(leader, health, links).isReachable);
+      return {
+        partition,
+        ...(isKnown && { leader }),
+        replicas:
+          replicas?.map(({ nodeId }) => nodeId) ??
+          partitionRecord(map, partition)?.replicas.map(nodeOfMember) ??
+          [],
+      };
+    });
+  const ofData = allPartitions({ partitions, otherPartitions }).filter(
+    ({ partition }) => partition !== META_GROUP,
   );
-  const since = nowMs - 2 * options.electionTimeoutMs;
   const roster = state.membership.roster ?? foundingRoster(options);
   const members = roster.members.map(({ node: member, address, role }): LiveMember => {
     const node = nodeOfMember(member);
-    const isHeard =
-      node === options.node || state.heard.some((one) => nodeOfMember(one.node) === node && one.at > since);
-    const isExpected = partitions.some(
-      (partition) => partition.role !== 'follower' || partition.leader === node,
+    const condition = conditionOf(node, health, links);
+    const leads = ofData.filter(({ leader }) => leader === node).length;
+    const mayLeadMore = ofData.some(
+      ({ leader, replicas }) => leader === undefined && replicas.includes(node),
     );
-    const leads = leaders.filter((leader) => leader === node).length;
-    return { node, address, status: role, leads, isReachable: isHeard || (isExpected ? false : null) };
+    const isKnown = !mayLeadMore && (condition.isReachable || leads === 0);
+    return { node, address, status: role, leads: isKnown ? leads : null, ...condition };
   });
-  return { members: members.sort((a, b) => a.node - b.node), partitions };
-}
-
-function reportPartition({ raft, partition }: GroupState): LivePartition {
-  const { lastIndex } = raft.log;
-  const followers = raft.role === 'leader' ? raft.peers : [];
   return {
-    partition: raft.group,
-    leader: raft.leader === NO_NODE ? null : nodeOfMember(raft.leader),
-    role: raft.role,
-    term: raft.term,
-    lastIndex,
-    commitIndex: raft.commit,
-    appliedIndex: partition.applied,
-    followers: followers.map(({ peer, match }) => ({
-      node: nodeOfMember(peer),
-      matchIndex: match,
-      lag: lastIndex - match,
-    })),
+    node: options.node,
+    notices: noticesOf(status),
+    members: members.sort((a, b) => a.node - b.node),
+    partitions,
+    otherPartitions,
   };
 }

@@ -2,7 +2,7 @@
 
 import { clockStatusOf, type ClusterTime } from '../../../core/clock/cluster-time.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { CLOCK_REMEDY, distanceInWords } from './clock-words.js';
+import { CLOCK_REMEDY, distanceInWords } from '../../adapter/support/clock-words.js';
 import type { Log } from '../../adapter/support/log.js';
 
 const LOOK_EVERY_MS = 200;

@@ -1,17 +1,10 @@
 /** Counts requests by kind and outcome, and measures their durations. */
 
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
-import { KeyValueCode } from '../../../core/operations/key-value-command.js';
-import { LockCode } from '../../../core/operations/lock-command.js';
-import { SequenceCode } from '../../../core/operations/sequence-command.js';
-import { ScriptCode } from '../../../core/script/effects.js';
-import {
-  SessionCode,
-  type TransactionAnswer,
-  type TransactionCall,
-} from '../../../core/transactions/calls.js';
+import type { TransactionAnswer, TransactionCall } from '../../../core/transactions/calls.js';
 import type { MetricFamily } from '../../adapter/support/exposition.js';
-import { createHistogram, type Histogram } from '../../adapter/support/histogram.js';
+import { createDurations, type Durations } from '../../adapter/support/histogram.js';
+import { codeName, failureOf, isRepeatedAtOnce, type CodeInFamily } from './request-outcomes.js';
 import { createTransactionMetrics } from './transaction-metrics.js';
 
 export interface RequestMetrics {
@@ -29,14 +22,9 @@ export interface RequestMetrics {
   families(): readonly MetricFamily[];
 }
 
-export interface CodeInFamily {
-  readonly family?: (ClientAnswer | TransactionAnswer)['family'];
-  readonly code: number;
-}
-
 interface KindMetrics {
   readonly codes: Map<string, number>;
-  readonly durations: Histogram;
+  readonly durations: Durations;
   underWay: number;
 }
 
@@ -47,7 +35,7 @@ export function createRequestMetrics(now: () => number = () => performance.now()
   function metricsOf(kind: string): KindMetrics {
     const known = kinds.get(kind);
     if (known !== undefined) return known;
-    const fresh = { codes: new Map(), durations: createHistogram(), underWay: 0 };
+    const fresh = { codes: new Map(), durations: createDurations(), underWay: 0 };
     kinds.set(kind, fresh);
     return fresh;
   }
@@ -63,8 +51,7 @@ export function createRequestMetrics(now: () => number = () => performance.now()
     metrics.underWay += 1;
     answer.then(
       (given) => {
-        // A client that only lacked a fresh mark asks again at once. That is no failure, and no request of its own.
-        if ('isTooOld' in given && given.isUnexecuted === true) metrics.underWay -= 1;
+        if (isRepeatedAtOnce(given)) metrics.underWay -= 1;
         else ended(metrics, given, now() - startedAt);
         if (call !== undefined) transactions.heard(call, given as TransactionAnswer);
       },
@@ -92,7 +79,7 @@ export function createRequestMetrics(now: () => number = () => performance.now()
         },
         {
           name: 'wavetank_request_duration_seconds',
-          help: 'Time from the arrival of a request at this node to its answer.',
+          help: 'Time from the arrival of a request at this node to its answer. The result is `served` or `failed`.',
           type: 'histogram',
           samples: all.flatMap(([kind, { durations }]) => durations.samples({ kind })),
         },
@@ -109,33 +96,8 @@ export function createRequestMetrics(now: () => number = () => performance.now()
 }
 
 function ended(metrics: KindMetrics, outcome: CodeInFamily | undefined, tookMs: number): void {
-  const code = outcome === undefined ? 'stopped' : codeName(outcome);
+  const code = codeName(outcome);
   metrics.underWay -= 1;
   metrics.codes.set(code, (metrics.codes.get(code) ?? 0) + 1);
-  metrics.durations.add(tookMs);
-}
-
-const KEY_VALUE_NAMES = namesOf(KeyValueCode);
-const LOCK_NAMES = namesOf(LockCode);
-const SEQUENCE_NAMES = namesOf(SequenceCode);
-const SESSION_NAMES = namesOf(SessionCode);
-const SCRIPT_NAMES = namesOf(ScriptCode);
-
-function namesOf(codes: Readonly<Record<string, number>>): ReadonlyMap<number, string> {
-  return new Map(Object.entries(codes).map(([name, code]) => [code, name]));
-}
-
-function codeName({ family, code }: CodeInFamily): string {
-  switch (family) {
-    case 'lock':
-      return LOCK_NAMES.get(code) ?? String(code);
-    case 'sequence':
-      return SEQUENCE_NAMES.get(code) ?? String(code);
-    case 'session':
-      return SESSION_NAMES.get(code) ?? String(code);
-    case 'script':
-      return SCRIPT_NAMES.get(code) ?? String(code);
-    default:
-      return KEY_VALUE_NAMES.get(code) ?? String(code);
-  }
+  metrics.durations.add(tookMs, failureOf(outcome) === undefined);
 }

@@ -92,6 +92,18 @@ export function statusText({ status, isCancelling }: RunSummary): string {
   return status === 'running' && isCancelling ? 'cancelling' : status;
 }
 
+export type RunChange = 'signal' | 'cancel' | 'cancel again' | 'terminate' | 'resume' | 'accept';
+
+/** Why a message had no effect on a run that was in this state before it; undefined if it may have had one. */
+export function whyUnchanged(before: RunSummary, change: RunChange): string | undefined {
+  const { status } = before;
+  if (status === 'done' || status === 'cancelled')
+    return `the run was already ${status}${change === 'signal' ? ', so the signal had no effect' : ''}`;
+  return change === 'cancel' && status === 'running' && before.isCancelling
+    ? 'the run was cancelled before'
+    : undefined;
+}
+
 export function runText(run: RunSummary): string {
   const end = run.endedAt === undefined ? '' : `, ended ${timeOf(run.endedAt)}`;
   return `${statusText(run)}, version ${run.version}, started ${timeOf(run.startedAt)}${end}`;

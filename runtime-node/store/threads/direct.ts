@@ -15,7 +15,8 @@ import { LARGE_VALUE_BYTES } from '../../service/http/large-values.js';
 import type { DirectBackend, DirectPath, ItemReceiver } from '../grpc/direct-path.js';
 import { EncodedAnswer } from '../grpc/encoded-answers.js';
 import type { RawItem } from '../grpc/raw-items.js';
-import type { CodeInFamily, RequestMetrics } from '../observe/request-metrics.js';
+import type { RequestMetrics } from '../observe/request-metrics.js';
+import { failureOf, type CodeInFamily } from '../observe/request-outcomes.js';
 import { mapOf } from '../ranges/service.js';
 import { hintFor, routeOf, type ApiBackend, type RouteHint } from '../service/backend.js';
 import { createDirectBatch, type DirectBatch } from './direct-batch.js';
@@ -142,7 +143,7 @@ export function createDirect({ links, threadFor, isAnyAway }: DirectOptions): Di
 
   function count({ item, startedAt }: WaitingItem, outcome: CodeInFamily | undefined, now: number): void {
     node.requests.end(item.kind.operation, outcome, now - startedAt);
-    observer?.(item.kind.operation, nameIn(item.outline), now - startedAt);
+    observer?.(item.kind.operation, nameIn(item.outline), now - startedAt, failureOf(outcome));
   }
 
   const path: DirectPath = {

@@ -9,15 +9,13 @@ import { Cluster } from './cluster.js';
 import { FaultControls, RequestControls } from './controls.js';
 import { CostPanel } from './costs.js';
 import { SpaceTime } from './diagram.js';
-import { EntityPanel } from './entities.js';
-import { RunPanel } from './runs.js';
 import { FailurePanels, hasNodesBeside } from './failure.js';
 import { HandPanels } from './hand.js';
 import { Header } from './header.js';
 import { CallsPanel, FlightsPanel, StatePanel, StepPanel } from './inspector.js';
 import { RingLegend } from './legend.js';
 import { LessonPanel } from './lesson.js';
-import { LoadPanels, PartitionsPanel, PlacementPanels } from './live.js';
+import { LoadPanels, StatusPanel, SystemPanels } from './live.js';
 import { Choice, Panel } from './parts.js';
 import { look, type Player } from './player.js';
 import { Timeline } from './timeline.js';
@@ -100,10 +98,7 @@ function Columns({ frame, view }: { readonly frame: Frame; readonly view: View }
           </Panel>
         )}
         {run?.comparison && <ComparisonPanel comparison={run.comparison} node={view.node} />}
-        {live?.workflowTypes?.[0] !== undefined && <RunPanel types={live.workflowTypes} />}
-        {live?.entityTypes?.[0] !== undefined && <EntityPanel live={live} />}
-        {live && <PartitionsPanel live={live} />}
-        {live && <PlacementPanels live={live} />}
+        {live && <SystemPanels live={live} />}
         {run && !isAlone && <SpaceTime run={run} n={frame.n} nodes={cluster.nodes.map(({ node }) => node)} />}
         {frame.costs && <CostPanel key={frame.title} {...frame.costs} />}
         {run?.step && <StepPanel step={run.step} n={frame.n} />}
@@ -115,6 +110,7 @@ function Columns({ frame, view }: { readonly frame: Frame; readonly view: View }
             <RequestControls controls={controls} node={view.node} />
           </Panel>
         )}
+        {live && <StatusPanel live={live} />}
         {live && <LoadPanels live={live} />}
         {run && <StatePanel state={run.state} view={view} />}
         {run && run.calls.length > 0 && <CallsPanel calls={run.calls} />}

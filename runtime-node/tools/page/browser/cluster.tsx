@@ -170,13 +170,13 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
           </circle>
         ))}
       </g>
-      {nodes.map(({ node, role, facts }) => (
+      {nodes.map(({ node, role, facts, caption = captionOf(facts), hasWarning }) => (
         <g
-          class="node"
+          class={hasWarning ? 'node warned' : 'node'}
           data-role={role}
           role="button"
           tabindex={0}
-          aria-label={`${capitalized(noun)} ${labelOf(node)}, ${role} ${captionOf(facts)}`}
+          aria-label={`${capitalized(noun)} ${labelOf(node)}, ${role} ${caption}`}
           aria-pressed={node === selected}
           transform={`translate(${placeOf(node).join()}) scale(${radius / 40})`}
           onClick={() => look({ node })}
@@ -192,7 +192,7 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
             {labelOf(node)}{' '}
           </text>
           <text y={7}>{role.slice(0, 12)} </text>
-          <text y={22}>{captionOf(facts)}</text>
+          <text y={22}>{caption.slice(0, 11)}</text>
         </g>
       ))}
       {nodes.map(({ node, timers: [next, ...later] = [] }) => {

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { LiveReport } from '../../../../sim/page/live-report.js';
+import type { LiveReport } from '../../../../sim/live/report.js';
 import {
   addressIn,
   hiddenOutboxText,
@@ -33,8 +33,13 @@ interface Actions {
   readonly change: (verb: 'retry' | 'drop', from: EntityAddress, item: OutboxItem) => void;
 }
 
-export function EntityPanel({ live }: { readonly live: LiveReport }): VNode {
-  const types = live.entityTypes ?? [];
+export function EntityPanel({
+  live,
+  types,
+}: {
+  readonly live: LiveReport;
+  readonly types: readonly string[];
+}): VNode {
   const [name, setName] = useState(types[0] ?? '');
   const [id, setId] = useState('');
   const [adminKey, setAdminKey] = useState('');

@@ -76,3 +76,13 @@ export function changeMessage(
     body: JSON.stringify(which),
   });
 }
+
+/** Only validates the text. The caller sends it unparsed, so that no number is rounded. */
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -5,6 +5,7 @@ import { useRef } from 'preact/hooks';
 import { LESSON_TITLES } from '../../../../sim/page/lessons/titles.js';
 import { SERVED_BY } from './connection.js';
 import { openChosen } from './links.js';
+import { showNewest } from './live.js';
 
 /** The build puts the bugs of the gallery here. */
 declare const GALLERY_MENU: readonly { readonly id: string; readonly about: string }[];
@@ -17,7 +18,11 @@ export function Header(): VNode {
     <header class="row">
       <strong>Wavetank</strong>
       <nav class="row">
-        {SERVED_BY === 'live' && <a href="#live">Live</a>}
+        {SERVED_BY === 'live' && (
+          <a href="#live" onClick={showNewest}>
+            Live
+          </a>
+        )}
         {SERVED_BY === 'export' && <a href="#run">The run</a>}
         <a href="#simulate">Simulate</a>
         <details ref={menu} name="menu">

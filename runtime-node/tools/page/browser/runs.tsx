@@ -10,11 +10,14 @@ import {
   statusText,
   stepTable,
   whyStuck,
+  whyUnchanged,
+  type RunChange,
   type RunDescription,
   type RunFilter,
   type StepFilter,
 } from '../../../store/protocol/run-views.js';
 import { useAsking } from './asking.js';
+import { isJson } from './entity-requests.js';
 import { Choice, Lines, Panel, Table } from './parts.js';
 import { listRuns, MAX_RUNS, readRun, tellRun, type ListedRuns } from './run-requests.js';
 
@@ -42,7 +45,7 @@ interface Shown {
 interface Actions {
   readonly show: (address: EntityAddress, filter?: StepFilter) => void;
   /** @param message the message as JSON. */
-  readonly tell: (shown: Shown, message: string) => void;
+  readonly tell: (shown: Shown, change: RunChange, message: string) => void;
 }
 
 export function RunPanel({ types }: { readonly types: readonly string[] }): VNode {
@@ -62,7 +65,7 @@ export function RunPanel({ types }: { readonly types: readonly string[] }): VNod
       version: version === '' ? undefined : Number(version),
       prefix: id,
     } as RunFilter).then(setListed);
-  async function show(address: EntityAddress, filter: StepFilter): Promise<void> {
+  async function show(address: EntityAddress, filter: StepFilter): Promise<RunDescription> {
     const run = await readRun(address, filter).catch((error: unknown) => {
       setShown(undefined);
       throw error;
@@ -70,15 +73,20 @@ export function RunPanel({ types }: { readonly types: readonly string[] }): VNod
     setShown({ run, filter });
     const runs = listed?.runs.map((old) => (old.name === run.name && old.id === run.id ? run : old));
     if (listed && runs) setListed({ ...listed, runs });
+    return run;
   }
   const actions: Actions = {
-    show: (address, filter = {}) => ask(() => show(address, filter)),
-    tell: ({ run, filter }, message) =>
+    show: (address, filter = {}) => ask(async () => void (await show(address, filter))),
+    tell: ({ run, filter }, change, message) =>
       ask(async () => {
+        // The run may have changed since it was shown. A message to one that is gone would be stored.
+        const before = await show(run, { open: filter.open });
         await tellRun(run, message);
         // The message has been handled even if this refresh fails.
-        await show(run, { open: filter.open }).catch(() => undefined);
-        return 'The run has got the message.';
+        const after = await show(run, { open: filter.open }).catch(() => undefined);
+        const unchanged = whyUnchanged(before, change);
+        if (unchanged !== undefined) return `Unchanged: ${unchanged}.`;
+        return after === undefined ? 'The message was handled.' : `The run is now ${statusText(after)}.`;
       }),
   };
 
@@ -150,7 +158,7 @@ function OneRun({
   const isOpen = run.status === 'running' || run.status === 'failed';
   const end = (verb: keyof typeof QUESTIONS) => (): void => {
     const message = verb === 'again' ? { cancel: REASON, again: true } : { [verb]: REASON };
-    if (confirm(QUESTIONS[verb])) tell(shown, jsonOf(message));
+    if (confirm(QUESTIONS[verb])) tell(shown, verb === 'again' ? 'cancel again' : verb, jsonOf(message));
   };
   const stuck = whyStuck(run);
   return (
@@ -162,7 +170,7 @@ function OneRun({
       <div class="row">
         <button onClick={() => show(run, { open: filter.open })}>Refresh</button>
         {run.status === 'failed' && (
-          <button onClick={() => tell(shown, jsonOf({ resume: true }))}>Resume</button>
+          <button onClick={() => tell(shown, 'resume', jsonOf({ resume: true }))}>Resume</button>
         )}
         {isOpen && statusText(run) !== 'cancelling' && <button onClick={end('cancel')}>Cancel</button>}
         {statusText(run) === 'cancelling' && <button onClick={end('again')}>Cancel again</button>}
@@ -173,7 +181,7 @@ function OneRun({
               Signal, as JSON{' '}
               <input value={signal} onInput={({ currentTarget }) => setSignal(currentTarget.value)} />
             </label>
-            <button disabled={!isJson(signal)} onClick={() => tell(shown, `{"signal":${signal}}`)}>
+            <button disabled={!isJson(signal)} onClick={() => tell(shown, 'signal', `{"signal":${signal}}`)}>
               Send
             </button>
           </>
@@ -186,7 +194,7 @@ function OneRun({
             Step with a harmless change{' '}
             <input value={step} onInput={({ currentTarget }) => setStep(currentTarget.value)} />
           </label>
-          <button disabled={step === ''} onClick={() => tell(shown, jsonOf({ accept: step }))}>
+          <button disabled={step === ''} onClick={() => tell(shown, 'accept', jsonOf({ accept: step }))}>
             Accept
           </button>
         </div>
@@ -218,14 +226,4 @@ function OneRun({
       )}
     </>
   );
-}
-
-/** Only validates the text. The caller sends it unparsed, so that no number is rounded. */
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -132,12 +132,20 @@ describe('requests', () => {
     expect(text).toContain('wavetank_requests_total{kind="Get",code="got"} 2\n');
     expect(text).toContain('wavetank_requests_total{kind="Get",code="mustRetry"} 1\n');
     expect(text).toContain('wavetank_requests_total{kind="ReserveSequence",code="mustRetry"} 1\n');
-    expect(text).toContain('wavetank_request_duration_seconds_bucket{kind="Get",le="0.0005"} 1\n');
-    expect(text).toContain('wavetank_request_duration_seconds_bucket{kind="Get",le="0.001"} 2\n');
-    expect(text).toContain('wavetank_request_duration_seconds_bucket{kind="Get",le="10"} 2\n');
-    expect(text).toContain('wavetank_request_duration_seconds_bucket{kind="Get",le="+Inf"} 3\n');
-    expect(text).toContain('wavetank_request_duration_seconds_count{kind="Get"} 3\n');
-    expect(text).toMatch(/wavetank_request_duration_seconds_sum\{kind="Get"\} 20\.0014/);
+    expect(text).toContain(
+      'wavetank_request_duration_seconds_bucket{kind="Get",result="served",le="0.0005"} 1\n',
+    );
+    expect(text).toContain(
+      'wavetank_request_duration_seconds_bucket{kind="Get",result="served",le="0.001"} 2\n',
+    );
+    expect(text).toContain(
+      'wavetank_request_duration_seconds_bucket{kind="Get",result="served",le="10"} 2\n',
+    );
+    expect(text).toContain(
+      'wavetank_request_duration_seconds_bucket{kind="Get",result="served",le="+Inf"} 2\n',
+    );
+    expect(text).toContain('wavetank_request_duration_seconds_count{kind="Get",result="failed"} 1\n');
+    expect(text).toMatch(/wavetank_request_duration_seconds_sum\{kind="Get",result="served"\} 0\.0014/);
   });
 
   it('of sessions and scripts are counted too', async () => {

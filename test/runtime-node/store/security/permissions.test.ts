@@ -298,7 +298,7 @@ const LISTED: readonly Case[] = [
     '/v1/dashboard/summary',
     '/v1/dashboard/metrics',
   ),
-  ...['', 'live.json'].map((path): Case => [
+  ...['', 'live.json', 'history.json'].map((path): Case => [
     `the page's /${path}`,
     'monitoring:read',
     async (who) => {

@@ -1,11 +1,17 @@
-/** The most frequent keys and the latencies of the last seconds, in bounded memory. */
+/** The most frequent keys and the rates and latencies of the last seconds, in bounded memory. */
 
-import type { HotKey, Latency, LiveReport } from '../../../sim/page/live-report.js';
+import type { FailureRate, HotKey, Latency, LiveReport } from '../../../sim/live/report.js';
 
 export interface Traffic {
-  /** Counts one request. @param key empty for an operation without a key. */
-  add(operation: string, key: string, tookMs: number): void;
-  report(): Pick<LiveReport, 'hotKeys' | 'latencies'>;
+  /**
+   * Counts one request. No name of an operation or a failure may come from a client, so that their number has a bound.
+   *
+   * @param key empty for an operation without a key.
+   * @param failure the code of a request that was not served. Its duration says nothing about the service.
+   */
+  readonly add: (operation: string, key: string, tookMs: number, failure: string | undefined) => void;
+  addFailures(operation: string, code: string, count: number): void;
+  report(): Pick<LiveReport, 'hotKeys' | 'latencies' | 'failures'>;
 }
 
 type Counts<Key> = Map<Key, number>;
@@ -13,11 +19,13 @@ type Counts<Key> = Map<Key, number>;
 interface Second {
   readonly number: number;
   readonly keys: Counts<string>;
-  /** For each operation, a histogram of the durations of its requests. */
+  /** For each operation, a histogram of the durations of its served requests. */
   readonly durations: Map<string, Counts<number>>;
+  /** For each operation, its other requests by their code. */
+  readonly failures: Map<string, Counts<string>>;
 }
 
-const WINDOW_SECONDS = 10;
+export const WINDOW_SECONDS = 10;
 const COUNTED_KEYS = 256;
 const SHOWN_KEYS = 10;
 const MAX_KEY_LENGTH = 200;
@@ -34,23 +42,32 @@ export function createTraffic(nowMs: () => number = () => performance.now()): Tr
     const number = Math.floor(elapsedSeconds());
     const last = seconds.at(-1);
     if (last?.number === number) return last;
-    const fresh: Second = { number, keys: new Map(), durations: new Map() };
+    const fresh: Second = { number, keys: new Map(), durations: new Map(), failures: new Map() };
     seconds = [...seconds.filter((second) => second.number >= number - WINDOW_SECONDS), fresh];
     return fresh;
   }
 
+  function addFailures(operation: string, code: string, count: number): void {
+    if (count > 0) increase(countsOf(currentSecond().failures, operation), code, count);
+  }
+
   return {
-    add(operation, key, tookMs) {
+    addFailures,
+    add(operation, key, tookMs, failure) {
       const { keys, durations } = currentSecond();
       if (key !== '') countKey(keys, key.length > MAX_KEY_LENGTH ? `${key.slice(0, MAX_KEY_LENGTH)}…` : key);
-      const buckets = durations.get(operation) ?? new Map<number, number>();
-      durations.set(operation, buckets);
-      increase(buckets, Math.round(Math.log2(Math.max(tookMs, SHORTEST_MS)) * BUCKETS_PER_DOUBLING), 1);
+      if (failure !== undefined) return addFailures(operation, failure, 1);
+      const bucket = Math.round(Math.log2(Math.max(tookMs, SHORTEST_MS)) * BUCKETS_PER_DOUBLING);
+      increase(countsOf(durations, operation), bucket, 1);
     },
     report() {
       const first = Math.max(0, currentSecond().number - WINDOW_SECONDS);
       const span = Math.max(1, elapsedSeconds() - first);
-      return { hotKeys: hotKeysOf(seconds, span), latencies: latenciesOf(seconds, span) };
+      return {
+        hotKeys: hotKeysOf(seconds, span),
+        latencies: latenciesOf(seconds, span),
+        failures: failuresOf(seconds, span),
+      };
     },
   };
 }
@@ -85,6 +102,21 @@ function latenciesOf(seconds: readonly Second[], span: number): readonly Latency
     };
     return { operation, perSecond: rounded(total / span), p50Ms: quantileMs(0.5), p99Ms: quantileMs(0.99) };
   });
+}
+
+function failuresOf(seconds: readonly Second[], span: number): readonly FailureRate[] {
+  const operations = new Set(seconds.flatMap(({ failures }) => [...failures.keys()]));
+  return [...operations].sort().flatMap((operation) =>
+    summed(seconds.flatMap(({ failures }) => failures.get(operation) ?? []))
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([code, count]) => ({ operation, code, perSecond: rounded(count / span) })),
+  );
+}
+
+function countsOf<Key>(byOperation: Map<string, Counts<Key>>, operation: string): Counts<Key> {
+  const counts = byOperation.get(operation) ?? new Map<Key, number>();
+  byOperation.set(operation, counts);
+  return counts;
 }
 
 function summed<Key>(parts: readonly Counts<Key>[]): [Key, number][] {

@@ -1,24 +1,24 @@
 /**
- * Serves the live page, which shows a running node in a browser, and its data `live.json`. The page has its own port, so that it
- * can stay on loopback while the API is public. Its requests about entities go to the API's own routes, which check their
- * permissions.
+ * Serves the live page, which shows a running node in a browser, and its data `live.json` and `history.json`. The page has its
+ * own port, so that it can stay on loopback while the API is public. Its requests for the user's data, such as entities or reads,
+ * go to the API's own routes, which check their permissions.
  */
 
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 
-import type { LiveReport } from '../../../sim/page/live-report.js';
-import { openLimits } from '../../service/http/client-port.js';
-import { whyForeign } from '../../service/http/foreign-pages.js';
-import type { ClientLimits } from '../../service/http/limits.js';
-import { createSharedPort } from '../../service/http/shared-port.js';
-import { isLoopback } from '../../service/security/exposure.js';
-import { CHALLENGES } from '../../service/security/http-guard.js';
-import type { Security } from '../../service/security/security.js';
+import { openLimits } from '../http/client-port.js';
+import { whyForeign } from '../http/foreign-pages.js';
+import type { ClientLimits } from '../http/limits.js';
+import { createSharedPort } from '../http/shared-port.js';
+import { isLoopback } from '../security/exposure.js';
+import { CHALLENGES } from '../security/http-guard.js';
+import type { Security } from '../security/security.js';
 import { formatAddress, type Address } from '../../adapter/support/address.js';
 import { listen } from '../../adapter/support/listen.js';
 import { SILENT_LOG } from '../../adapter/support/log.js';
 import { BadRequest, problemJson } from '../../adapter/support/problem.js';
-import { readPage } from '../../service/http/page-file.js';
+import { readPage } from '../http/page-file.js';
+import type { Monitor } from './monitor.js';
 
 /** Where a node serves its live page. */
 export interface PageOptions {
@@ -33,8 +33,9 @@ export interface LiveServer {
 }
 
 interface LiveNode {
-  /** Returns the data of the page; undefined while the node starts. */
-  readonly report: () => LiveReport | undefined;
+  readonly monitor: Pick<Monitor, 'report' | 'history'>;
+  /** Whether the page's port passes this request on to the API. */
+  readonly isForApi: (method: string, url: string) => boolean;
   readonly api: RequestListener;
 }
 
@@ -42,14 +43,8 @@ type Answer = readonly [status: number, type: string, body: string | Buffer];
 
 /** The limit on connections to the page, so that they cannot use up the file descriptors that the API needs. */
 const MAX_CONNECTIONS = 16;
-/**
- * Matches the requests that the page's port passes on to the API; `wavetank entity` and `wavetank workflow` make the same ones.
- * Messages to entities are passed on only for workflows (`isOfWorkflow`).
- */
-const ENTITY_REQUESTS =
-  /^(GET \/v1\/(entities\/|entity-ids\?|workflow-runs?\?|outboxes\/stuck$)|POST \/v1\/outboxes\/(retry|drop)$)/;
 const TOO_OPEN =
-  'this page can be reached from more places than the API, so it shows no entities: put --page on loopback, or use --access-file';
+  'this page can be reached from more places than the API, so it shows none of your data: put --page on loopback, or use --access-file';
 const JSON_TYPE = 'application/json';
 const HEADERS = {
   'cache-control': 'no-store',
@@ -68,28 +63,30 @@ export async function serveLivePage(
     readonly clientAddress: Address;
     readonly limits?: Partial<ClientLimits>;
   },
-  { report, api }: LiveNode,
+  { monitor, isForApi, api }: LiveNode,
   { tls, gate, hostGate }: Pick<Security, 'tls' | 'gate' | 'hostGate'>,
 ): Promise<LiveServer> {
   const html = Buffer.from(readPage('live', file));
-  const showsEntities = mayShowEntities({ page: address, api: clientAddress }, gate !== undefined);
+  const showsData = mayShowData({ page: address, api: clientAddress }, gate !== undefined);
 
-  const isOfWorkflow = (url: string): boolean =>
-    report()?.workflowTypes?.some((name) => url.startsWith(`/v1/entities/${name}/`)) === true;
-
-  function answer({ method, url = '' }: IncomingMessage, refusal?: BadRequest): Answer | 'by the API' {
+  function answer({ method = '', url = '' }: IncomingMessage, refusal?: BadRequest): Answer | 'by the API' {
     if (refusal !== undefined) return problem(refusal.status, refusal.message);
-    if (ENTITY_REQUESTS.test(`${method} ${url}`) || (method === 'POST' && isOfWorkflow(url)))
-      return showsEntities ? 'by the API' : problem(403, TOO_OPEN);
+    if (isForApi(method, url)) return showsData ? 'by the API' : problem(403, TOO_OPEN);
     if (method !== 'GET' && method !== 'HEAD')
       return problem(405, 'use GET; the API is on the port for clients');
-    const [path] = url.split('?');
+    const [path, query] = url.split('?');
     if (path === '/') return [200, 'text/html', html];
+    if (path === '/history.json') {
+      const afterMs = new URLSearchParams(query).get('afterMs') ?? '0';
+      return /^\d{1,15}$/.test(afterMs)
+        ? [200, JSON_TYPE, monitor.history.after(Number(afterMs))]
+        : problem(400, 'afterMs must be the `uptimeMs` of a report');
+    }
     if (path !== '/live.json')
       return problem(404, 'this port has only the page; the API is on the port for clients');
-    const live = report();
+    const live = monitor.report();
     return live === undefined
-      ? problem(503, 'this node is still starting')
+      ? problem(503, 'this node is starting or stopping')
       : [200, JSON_TYPE, JSON.stringify(live)];
   }
 
@@ -131,8 +128,8 @@ export async function serveLivePage(
   }
 }
 
-/** Without access control, the page must not expose the entities to more computers than the API does. */
-export function mayShowEntities({ page, api }: Record<'page' | 'api', Address>, hasUsers: boolean): boolean {
+/** Without access control, the page must not expose the user's data to more computers than the API does. */
+export function mayShowData({ page, api }: Record<'page' | 'api', Address>, hasUsers: boolean): boolean {
   return hasUsers || isLoopback(page) || page.host === api.host;
 }
 
