@@ -20,7 +20,8 @@ export function changesOf(before: LiveReport, after: LiveReport): readonly LiveC
     const old = before.members.find((member) => member.node === node);
     if (old === undefined) continue;
     compare(old.isReachable, isReachable, `node ${node} cannot be reached`, `node ${node} can be reached`);
-    compare(!old.isAvoided, !isAvoided, `node ${node} is avoided`, `node ${node} is no longer avoided`);
+    if (isReachable)
+      compare(!old.isAvoided, !isAvoided, `node ${node} is avoided`, `node ${node} is no longer avoided`);
   }
   const leaders = new Map(allPartitions(before).map(({ partition, leader }) => [partition, leader]));
   for (const { partition, leader } of allPartitions(after)) {

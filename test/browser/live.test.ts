@@ -146,7 +146,7 @@ it('with one replica of each partition, those of a dead node have no leader, and
   await circle(/^Node 1, .* leads 1$/);
 
   await cluster.kill(dead);
-  await shows('Status').toContain(`partitions without a leader: ${partition}`);
+  await shows('Status').toContain(`knows no leader of partition ${partition}`);
   await page.getByLabel('Group').selectOption(`${partition}`);
   await circle(new RegExp(`^Node ${dead}, unreachable leads 0`));
   await circle(/^Node 1, no replica/);

@@ -32,10 +32,11 @@ export function reportCluster(
     const group = radixGet(state.groups, row.group);
     return group === undefined ? [] : describeReplica(row, group.raft, nodeOfMember);
   });
+  const isOwn = (partition: number): boolean => radixGet(state.groups, partition) !== undefined;
   const map = mapOfNode(options, state);
   const placed = new Map(placement?.partitions.map((one) => [one.partitionId, one]));
   const otherPartitions = partitionsOf(map)
-    .filter((partition) => radixGet(state.groups, partition) === undefined)
+    .filter((partition) => !isOwn(partition))
     .map((partition): PartitionLeader => {
       const { leader, replicas } = placed.get(partition) ?? {};
       // The placement learns only after some seconds that a leader has gone.
@@ -59,7 +60,10 @@ export function reportCluster(
     const condition = conditionOf(node, health, links);
     const leads = ofData.filter(({ leader }) => leader === node).length;
     const mayLeadMore = ofData.some(
-      ({ leader, replicas }) => leader === undefined && replicas.includes(node),
+      ({ partition, leader, replicas }) =>
+        replicas.includes(node) &&
+        // If this node is cut off, the others may have elected a leader without it.
+        (leader === undefined || (leader === null && isOwn(partition) && !condition.isReachable)),
     );
     const isKnown = !mayLeadMore && (condition.isReachable || leads === 0);
     return { node, address, status: role, leads: isKnown ? leads : null, ...condition };

@@ -69,6 +69,14 @@ it('the timeline marks the beginning and the end of an incident', () => {
   expect(place).toBe('Report 4 of 4, 01:02:33 UTC');
 });
 
+it('the death of an avoided node is no recovery', () => {
+  const reports = [{ isAvoided: true }, { isReachable: false }].map((more, i) =>
+    reportAt(i * 1_000, { members: [member(1), member(2), member(3, more)] }),
+  );
+
+  expect(pictureOf(reports).marks.map(({ text }) => text)).toEqual(['node 3 cannot be reached']);
+});
+
 it('a report of another format is refused', () => {
   expect(() => pictureOf([{ ...reportAt(0), format: 1 } as never])).toThrow('Load the page again');
 });

@@ -16,6 +16,7 @@ import { SEARCH } from './bugs/search.js';
 import { GROUPS } from './bugs/groups.js';
 import { GUESSES } from './bugs/guesses.js';
 import { LASTING } from './bugs/lasting.js';
+import { LIVE_PAGE } from './bugs/live-page.js';
 import { MIGRATIONS } from './bugs/migrations.js';
 import { REPLICATED } from './bugs/replicated.js';
 import { REPLICATED_GROWTH } from './bugs/replicated-growth.js';
@@ -73,6 +74,7 @@ const ALL = [
     GUESSES,
     SEARCH,
     LASTING,
+    LIVE_PAGE,
     MACHINE_CHECKS,
     MEMBERS_BY_TEST,
     MEMORY_BY_TEST,

@@ -45,7 +45,8 @@ export function StatusPanel({ live }: LiveProps): VNode {
         )}
         {leaderless.length > 0 && live.system.type === 'store' && (
           <li class="grave">
-            partitions without a leader: {atMost(leaderless, MAX_NAMED, 'partitions').join(', ')}
+            node {node} knows no leader of {leaderless.length === 1 ? 'partition' : 'partitions'}{' '}
+            {atMost(leaderless, MAX_NAMED, 'partitions').join(', ')}
           </li>
         )}
       </ul>

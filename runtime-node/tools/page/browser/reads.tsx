@@ -41,8 +41,8 @@ export function ReadPanel({ reads }: { readonly reads: readonly string[] }): VNo
     return (
       <Panel title="Reads">
         <p>
-          This service has no reads, so neither its clients nor this page can see its state. Add one to its
-          definition, such as <code>{'reads: { all: (state) => state }'}</code>.
+          This service has no reads, so this page cannot show its state. Add one to its definition, such as{' '}
+          <code>{'reads: { all: (state) => state }'}</code>.
         </p>
       </Panel>
     );

@@ -13,7 +13,7 @@ import { readPage } from '../../../../runtime-node/service/http/page-file.js';
 import { createTraffic } from '../../../../runtime-node/service/live/traffic.js';
 import type { LiveReport } from '../../../../sim/live/report.js';
 import { SOUND_CERT, SOUND_KEY } from '../../store/api/certificates.js';
-import { ANY_PORT, loneServer, setCall } from '../../adapter/support/lone-server.js';
+import { ANY_PORT, loneServer } from '../../adapter/support/lone-server.js';
 import { recordingLog } from '../../adapter/support/recording-log.js';
 import { temporaryFolder } from '../../adapter/support/temporary-folder.js';
 
@@ -65,12 +65,13 @@ it('a node serves the page, and reports its cluster and the requests of its clie
 });
 
 it('a request that was not served is counted by its code, and has no latency', async () => {
-  const server = await start();
+  const { pageUrl, clientAddress } = await start();
+  await using client = createClient({ endpoints: [`http://127.0.0.1:${clientAddress.port}`] });
 
-  await server.request(setCall('', 'a key is needed'));
-  const report = JSON.parse((await ask(`${server.pageUrl}live.json`)).body) as LiveReport;
+  await expect(client.script('throw "no"').run()).rejects.toThrow('no');
+  const report = JSON.parse((await ask(`${pageUrl}live.json`)).body) as LiveReport;
 
-  expect(report).toMatchObject({ latencies: [], failures: [{ operation: 'Set', code: 'invalidInput' }] });
+  expect(report).toMatchObject({ latencies: [], failures: [{ operation: 'RunScript', code: 'errored' }] });
 });
 
 it('the page says that a handler has failed, and only the log has its error', async () => {
