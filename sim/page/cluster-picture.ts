@@ -14,6 +14,7 @@ import { lastOfNode, stateBefore, type Timeline } from '../trace/timeline.js';
 import { cutsAt, lastingCuts } from './active-faults.js';
 import { clip, partsOf } from './details.js';
 import { differingParts } from './differing-parts.js';
+import { isUnrecorded, mayArrive, NOT_RECORDED } from './not-known.js';
 import { reasonOf } from './problems.js';
 import type { ClusterPicture, Flight, NodePicture, Position } from './protocol.js';
 import { countWhile, type RunRecord } from './run.js';
@@ -52,7 +53,7 @@ function withDifferingParts(
   pictures: readonly NodePicture[],
 ): readonly NodePicture[] {
   const { subject } = timeline;
-  const drawn = pictures.filter(({ role }) => role !== 'off' && role !== 'error');
+  const drawn = pictures.filter(({ role }) => role !== 'off' && role !== 'error' && role !== NOT_RECORDED);
   const states = drawn.map(({ node }) => new Map(fieldsOf(subject, stateBefore(timeline, node, n + 1))));
   const isField = (name: string): boolean =>
     drawn.every(
@@ -85,6 +86,7 @@ function nodePicture(
   group: number,
 ): NodePicture {
   const { subject } = timeline;
+  if (isUnrecorded(timeline, node, n)) return { node, role: NOT_RECORDED, facts: {}, log: [] };
   const last = lastOfNode(timeline, node, n);
   if (last === undefined) return { node, role: 'off', facts: {}, log: [] };
   const isDown = 'crash' in last.line;
@@ -168,9 +170,10 @@ function fieldsOf(subject: TraceSubject, state: unknown): readonly (readonly [st
 }
 
 function peerFlights(
-  { timeline, causes: { sent }, waiting, failure }: RunRecord,
+  record: RunRecord,
   { n, atUs }: Required<Position>,
 ): readonly Flight[] {
+  const { timeline, causes: { sent }, waiting, failure } = record;
   const { subject } = timeline;
   const flights: Flight[] = [];
   const end = countWhile(sent, (message) => message.n <= n);
@@ -189,7 +192,7 @@ function peerFlights(
         (one) =>
           one.from === from && one.to === to && one.sent.sentUs === sentUs && one.sent.message === message,
       ) ??
-        endUs > (failure?.atUs ?? Infinity));
+        (timeline.trace.header.origin !== 'recording' && endUs > (failure?.atUs ?? Infinity)));
     if (!isWaiting && receipt === undefined && (receipts.length > 0 || atUs >= endUs)) continue;
     const sameTime = sent.slice(
       countWhile(sent, (other) => timeOf(timeline, other.n) < sentUs),
@@ -205,6 +208,7 @@ function peerFlights(
       progress: isWaiting ? placeInQueue(flights, from, to) : (atUs - sentUs) / Math.max(1, endUs - sentUs),
       isWaiting,
       arrives: receipt !== undefined,
+      isUnknown: receipt === undefined && !isWaiting && mayArrive(record, sent[place] as Sent),
     });
   }
   return flights;

@@ -9,6 +9,7 @@ import { describeInput } from '../trace/line-text.js';
 import type { TraceSubject } from '../trace/subject.js';
 import { stateAt, stateBefore } from '../trace/timeline.js';
 import { chainTo } from '../trace/why.js';
+import { isUnrecorded, NOT_RECORDED } from './not-known.js';
 import type { StateDetails, StepDetails, View } from './protocol.js';
 import type { RunRecord } from './run.js';
 
@@ -25,16 +26,19 @@ export function stepDetails({ timeline, causes }: RunRecord, n: number): StepDet
   const line = lines[n - 1];
   if (line === undefined) return undefined;
   const after = moments[n - 1]?.after;
+  const { links } = chainTo(causes, n, MAX_LINKS);
   return {
     node: line.node,
     input: clip(describeInput(line)),
     effects: 'crash' in line ? [] : line.did.slice(0, MAX_ROWS).map(clip),
     changes:
       after === undefined ? [] : changesBetween(stateBefore(timeline, line.node, n), after, subject.unfold),
-    chain: chainTo(causes, n, MAX_LINKS).links.map((link) => ({
+    chain: links.map((link) => ({
       n: link.n,
       text: describeLine(subject, lines[link.n - 1] as TraceLine),
     })),
+    hasUnknownSender: links.some((link) => link.causes.some(({ type }, i) =>
+      type !== 'Sent' && moments[link.n - 1]?.events[i]?.type === 'MessageReceived')),
   };
 }
 
@@ -42,8 +46,10 @@ export function stateDetails({ timeline }: RunRecord, n: number, { node, path }:
   const { subject, moments } = timeline;
   if (n > moments.length) return { summary: ['The state at this step is not known.'], fields: [], more: 0 };
   const state = stateAt(timeline, node, n);
-  if (state === undefined)
-    return { summary: [`${wordingOf(subject).member(node)} is down`], fields: [], more: 0 };
+  if (state === undefined) {
+    const how = isUnrecorded(timeline, node, n) ? NOT_RECORDED : 'down';
+    return { summary: [`${wordingOf(subject).member(node)} is ${how}`], fields: [], more: 0 };
+  }
   const parts = partsOf(valueAt(state, path, subject.unfold), subject.unfold);
   return {
     summary: summaryOf(subject, node, state).slice(0, MAX_ROWS).map(clip),

@@ -1,7 +1,7 @@
 /** The part of the space-time diagram around one event. */
 
-import type { TraceLine } from '../trace/record.js';
 import { describeLine } from './details.js';
+import { mayArrive } from './not-known.js';
 import type { Diagram } from './protocol.js';
 import { countWhile, type RunRecord } from './run.js';
 
@@ -15,7 +15,7 @@ export function diagramAround(record: RunRecord, n: number, group: number): Diag
   const skipped = Math.max(0, Math.min(n + AFTER, trace.lines.length) - BEFORE - AFTER);
   const lines = trace.lines.slice(skipped, skipped + BEFORE + AFTER);
   const arrows = new Map<string, Diagram['arrows'][number]>();
-  const add = (sent: number | undefined, to: number, received: number | undefined): void => {
+  const add = (sent: number | undefined, to: number, received: number | undefined, isLost = false): void => {
     const line = trace.lines[(sent ?? 0) - 1];
     if (line !== undefined && arrows.size < MAX_ARROWS)
       arrows.set(`${sent} ${to} ${received}`, {
@@ -23,7 +23,7 @@ export function diagramAround(record: RunRecord, n: number, group: number): Diag
         to,
         sent: line.n,
         received,
-        isLost: received === undefined && !mayArrive(record, line, to),
+        isLost,
       });
   };
   for (const line of lines) {
@@ -35,7 +35,7 @@ export function diagramAround(record: RunRecord, n: number, group: number): Diag
   }
   const upTo = (last: number): number => countWhile(causes.sent, (message) => message.n <= last);
   for (const message of causes.sent.slice(upTo(skipped), upTo(skipped + lines.length)))
-    add(message.n, message.to, message.receipts[0]);
+    add(message.n, message.to, message.receipts[0], message.receipts.length === 0 && !mayArrive(record, message));
   return {
     arrows: [...arrows.values()],
     events: lines.map((line) => {
@@ -49,15 +49,4 @@ export function diagramAround(record: RunRecord, n: number, group: number): Diag
       };
     }),
   };
-}
-
-/** Whether a message of this line could still be on its way where the known part of the run ends. */
-function mayArrive({ timeline, causes, endUs, waiting }: RunRecord, line: TraceLine, to: number): boolean {
-  if (waiting !== undefined)
-    return waiting.some((one) => one.from === line.node && one.to === to && one.sent.sentUs === line.at);
-  const { lines, header } = timeline.trace;
-  const { network, disk, host } = header.scenario;
-  const knownUs = lines[causes.ofEvents.length]?.at ?? endUs;
-  // A message may wait for the running sync, and then for its own.
-  return knownUs - line.at <= network.maxDelayUs + 2 * (disk.maxSyncUs + host.turnUs);
 }

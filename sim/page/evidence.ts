@@ -11,7 +11,7 @@ import { framesIn, type SourceLine } from '../world/place.js';
 import type { Failure } from '../world/state.js';
 import type { Account, Evidence } from './account.js';
 import { stepsTaken } from './clock.js';
-import type { Excerpt, FailureSource, Position, RowChoice } from './protocol.js';
+import type { Excerpt, FailureSource, PageRow, Position, RowChoice } from './protocol.js';
 import { locate, type RunRecord } from './run.js';
 import { positionOf } from './row-position.js';
 import { excerptOf, excerptsOfStep, lineWithName, MAX_EXCERPTS, type SourceReader } from './source.js';
@@ -34,8 +34,11 @@ export function keyOfStep({ steps = [] }: Partial<Account>, at: Moment): string 
 export function momentsOfStory(
   { timeline, endUs }: RunRecord,
   account: Account | undefined,
+  which: 'shown rows' | 'all rows' = 'shown rows',
 ): readonly (Moment & RowChoice)[] {
-  return (account?.report.rows ?? [])
+  const { rows = [], verbose } = account?.report ?? {};
+  const further: readonly PageRow[] = (which === 'all rows' && verbose?.rows) || [];
+  return [...rows, ...further]
     .filter(({ step }) => step !== undefined)
     .map((row) => ({
       ...locate(timeline.trace.lines, endUs, positionOf(row)),

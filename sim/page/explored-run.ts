@@ -30,6 +30,7 @@ export function exploredRun({ model: name, settings, steps, about }: Schedule): 
   const { record, observer } = observeRecord(
     slowCluster({ nodes: hasMachines ? Number(settings['nodes']) : 1 }),
     subjectFor(name),
+    'exploration',
   );
   const nowUs = (): number => record.timeline.moments.length * 1_000;
   const watcher = observer(nowUs);

@@ -9,15 +9,15 @@ import { count, microseconds } from '../scenario/fault-shapes.js';
 import { migrateTrace } from '../scenario/migrations/migrate.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { Shape } from '../scenario/shape.js';
-import { formOf } from '../system/form-of.js';
 import { STORE_SYSTEM } from '../system/forms.js';
 import { subjectOf } from '../system/plain-subject.js';
 import type { AnySystem } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
 import { parseTrace } from '../trace/replay.js';
 import type { Failure } from '../world/state.js';
+import { exploredIn, exploredSystemRun, exploredTraceRun } from './explored-system.js';
 import { reasonOf, requireScenario, requireShape } from './problems.js';
-import type { GivenFile, Probability } from './protocol.js';
+import type { GivenFile, Probability, RecordingWindow } from './protocol.js';
 import { replayedRun } from './replayed-run.js';
 import { MAX_EVENTS, type Run } from './run.js';
 import { simulatedRun } from './simulated-run.js';
@@ -53,13 +53,14 @@ export function openFiles(
   systems: readonly AnySystem[],
   decode: Decode,
   store: () => StoreFiles,
+  window: RecordingWindow = {},
 ): Opened {
   const [first] = files;
   if (first === undefined) throw new Error(`No file was given. ${KINDS}`);
   const title = files.length === 1 ? first.name : `${first.name} and ${files.length - 1} more`;
   try {
     if (files.some(({ bytes }) => isRecording(bytes)))
-      return { title, run: recordedRun(files, systems, store) };
+      return { title, run: recordedRun(files, { ...window, systems }, store) };
     if (files.length > 1)
       throw new Error('only the files of recordings can be opened together. Choose one file.');
     const text = decode(first.bytes);
@@ -72,11 +73,11 @@ export function openFiles(
 
 function recordedRun(
   files: readonly GivenFile[],
-  systems: readonly AnySystem[],
+  options: RecordingOptions,
   store: () => StoreFiles,
 ): Run {
   const { trace, subject, notes, verified } =
-    openRecordingOfMachines(files, { systems }) ?? store().openRecording(files, { systems });
+    openRecordingOfMachines(files, options) ?? store().openRecording(files, options);
   const run = replayedRun(trace, subject, verified !== null);
   run.record.notes.push(...notes);
   return run;
@@ -97,7 +98,7 @@ function openTrace(
 ): Omit<Opened, 'title'> {
   const trace = parseTrace(text);
   const { header, lines } = trace;
-  const { scenario, failure, about } = header;
+  const { scenario, failure, origin } = header;
   if (lines.length > MAX_EVENTS)
     throw new Error(
       `it has ${lines.length} steps, and the page shows up to ${MAX_EVENTS}. Make it smaller with "wavetank shrink".`,
@@ -108,24 +109,19 @@ function openTrace(
   const damaged = lines.findIndex((line, i) => !isWhole(line, machinesOf(scenario), lines[i - 1]?.at ?? 0));
   if (damaged >= 0) throw new Error(`line ${damaged + 2} of the trace is damaged; was the file changed?`);
 
-  const isExplored = isSavedExploration(about);
-  const known = isExplored ? systems.map((one) => formOf(one).exploring.abstraction ?? one) : systems;
-  const system = systemNamed(scenario.system, known, store);
+  if (origin !== undefined && origin !== 'exploration')
+    throw new Error('its first line is damaged; was the file changed?');
+
+  const system = systemNamed(scenario.system, origin === undefined ? systems : systems.map(exploredIn), store);
   if (system === undefined) {
     const run = replayedRun(migrateTrace(trace, undefined), undefined);
     run.record.notes.push(`Only the steps are shown, and no states: ${needsCode(scenario.system)}`);
     return { run };
   }
   const current = requireScenario(scenario, system);
-  return {
-    run: replayedRun({ header: { ...header, scenario: current }, lines }, subjectOf(system, current)),
-    ...(isExplored ? {} : { origin: { system, scenario: current } }),
-  };
-}
-
-/** The header of a released trace says so only in its `about`. */
-function isSavedExploration(about: unknown): boolean {
-  return String(about).startsWith('exploration:');
+  const migrated = { header: { ...header, scenario: current }, lines };
+  if (origin !== undefined) return { run: exploredTraceRun(migrated, system) };
+  return { run: replayedRun(migrated, subjectOf(system, current)), origin: { system, scenario: current } };
 }
 
 function openJson(
@@ -144,13 +140,14 @@ function openJson(
     if (json['steps'] === null)
       throw new Error('the exploration found no counterexample, so there is no run to show.');
     // The output of `explore --json` is a schedule that lacks the header fields, so add them.
-    return {
-      run: store().exploredRun(
-        parseSchedule(
-          JSON.stringify({ wavetank: 'schedule', format: SCHEDULE_FORMAT, about: 'broken', ...json }),
-        ),
-      ),
-    };
+    const schedule = parseSchedule(
+      JSON.stringify({ wavetank: 'schedule', format: SCHEDULE_FORMAT, about: 'broken', ...json }),
+    );
+    // Only the settings of a user's system have a seed.
+    if (!('seed' in Object(schedule.settings))) return { run: store().exploredRun(schedule) };
+    const system = systems.map(exploredIn).find(({ name }) => name === schedule.model);
+    if (system === undefined) throw new Error(needsCode(schedule.model));
+    return { run: exploredSystemRun(schedule, system) };
   }
   const given = json['scenario'] ?? json;
   const { system: name, faults } = given as Partial<Scenario>;

@@ -4,6 +4,7 @@ import { canMeasureCosts } from '../costs/table.js';
 import type { BugNotes } from '../story/bug-notes.js';
 import { STORE_SYSTEM } from '../system/forms.js';
 import type { AnySystem } from '../system/system.js';
+import type { TraceHeader } from '../trace/record.js';
 import { searchProbability, type ProbabilityPoint } from '../why/probability.js';
 import { effectiveUs, isHandAction, type Action } from './actions.js';
 import {
@@ -17,6 +18,8 @@ import {
   type Branches,
 } from './branches.js';
 import { beginMeasurement, type CostMeasurement } from './cost-plot.js';
+import { NOT_CHECKED_AGAIN } from './doubt.js';
+import { exploredIn } from './explored-system.js';
 import { exportRun } from './export/export-run.js';
 import { findBug, notesOf, openBug, type GalleryBug } from './gallery.js';
 import type { OpenLesson } from './lessons/open-lesson.js';
@@ -59,7 +62,7 @@ export function openSession(
 ): Session {
   if (source.type === 'Live') return liveSession();
   const readerFor = ({ run }: Opened): SourceReader | undefined =>
-    run.record.timeline.trace.header.scenario.system === own?.name ? reader : undefined;
+    own !== undefined && isOf(own, run.record.timeline.trace.header) ? reader : undefined;
   if (source.type === 'Exported') {
     const opened = store().openExported(source.text);
     return runSession(
@@ -75,15 +78,18 @@ export function openSession(
     const systems = [...(own === undefined ? [] : [own]), ...new Set(runnable.map(({ system }) => system))];
     const opened =
       bug === undefined
-        ? openFiles(source.type === 'Files' ? source.files : [], systems, decode, store)
+        ? openFiles(source.type === 'Files' ? source.files : [], systems, decode, store, source.type === 'Files' ? source.window : {})
         : openBug(bug);
     const branches = createBranches(opened, false);
-    const { isOver, failure } = branches.shown.run.record;
+    const { record } = branches.shown.run;
+    const { isOver } = record;
+    record.changed = readerFor(opened)?.changed;
+    if (record.changed !== undefined) record.doubt ??= NOT_CHECKED_AGAIN;
     if (actions !== undefined) fork(branches, actions);
     const notes = notesOf(opened, runnable);
     const start = (): Position =>
       actions === undefined
-        ? (startOfStory(opened, notes !== undefined) ?? (isOver && failure === undefined ? { atUs: 0 } : {}))
+        ? (startOfStory(opened, notes !== undefined) ?? (isOver && record.failure === undefined ? { atUs: 0 } : {}))
         : {};
     return runSession(branches, start, undefined, readerFor(opened), notes);
   }
@@ -109,10 +115,18 @@ export function openSession(
   );
 }
 
+/** Entities are recorded as nodes of the store. */
+function isOf(own: AnySystem, { scenario, origin }: TraceHeader): boolean {
+  if (origin === 'recording' && own.entities !== undefined) return true;
+  return scenario.system === (origin === 'exploration' ? exploredIn(own) : own).name;
+}
+
 /** Where the story of a failure opens. It is searched for only in a short run, because a long run would delay the viewer. */
 function startOfStory({ run, origin }: Opened, isOfGallery: boolean): Position | undefined {
   const { failure, timeline } = run.record;
-  const isShortFailure = failure !== undefined && timeline.trace.lines.length <= SHORT_RUN_LINES;
+  const { header, lines } = timeline.trace;
+  // The states of a recording are computed when it is opened.
+  const isShortFailure = failure !== undefined && (lines.length <= SHORT_RUN_LINES || header.origin === 'recording');
   if (origin?.scenario.schedule === undefined && !isShortFailure) return undefined;
   while (run.approach({}));
   return accountOfRun(run, origin?.system, isOfGallery)?.start;
@@ -131,6 +145,10 @@ function runSession(
   return {
     get start() {
       return start();
+    },
+    get firstNode() {
+      const { header, lines } = branches.shown.run.record.timeline.trace;
+      return header.origin === 'recording' ? lines[0]?.node : undefined;
     },
     handle(command) {
       switch (command.type) {

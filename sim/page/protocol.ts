@@ -4,6 +4,7 @@
  */
 
 import type { CostPoint } from '../costs/table.js';
+import type { RecordingOptions } from '../recording/open.js';
 import type { ManualRequest } from '../scenario/intervention.js';
 import type { Wording } from '../scenario/wording.js';
 import type { BugNotes } from '../story/bug-notes.js';
@@ -22,11 +23,14 @@ export interface GivenFile {
   readonly bytes: Uint8Array;
 }
 
+/** The part of a recording that is shown. */
+export type RecordingWindow = Pick<RecordingOptions, 'untilUs' | 'maxEvents'>;
+
 export type Source =
   | { readonly type: 'Playground'; readonly nodes?: number; readonly seed?: number }
   | { readonly type: 'Lesson'; readonly id: string }
   | { readonly type: 'Bug'; readonly id: string }
-  | { readonly type: 'Files'; readonly files: readonly GivenFile[] }
+  | { readonly type: 'Files'; readonly files: readonly GivenFile[]; readonly window?: RecordingWindow }
   /** The data that `wavetank view --export` has put into the page. */
   | { readonly type: 'Exported'; readonly text: string }
   | { readonly type: 'Live' };
@@ -121,6 +125,7 @@ export interface CostPlot {
 export interface RunFrame {
   readonly verdict: string | undefined;
   readonly failure: Failure | undefined;
+  readonly doubt?: Doubt | undefined;
   /** The report of the failure. Undefined if there is no failure, or if the states of the run are not known. */
   readonly report: PageReport | undefined;
   /** Present with a failure. */
@@ -146,6 +151,13 @@ export interface RunFrame {
   readonly lesson: LessonFrame | undefined;
   /** Present while the run waits for the user's next step. */
   readonly hand?: HandFrame | undefined;
+}
+
+/** Why the failure of a file may not be one of the current code. */
+export interface Doubt {
+  /** Stands in place of "Broken". */
+  readonly label: 'No longer broken' | 'Recorded as broken';
+  readonly text: string;
 }
 
 export interface PageReport extends FailureReport {
@@ -286,6 +298,8 @@ export interface Flight {
   readonly arrives: boolean;
   /** Whether it has not arrived where the run stops, but still could. */
   readonly isWaiting?: boolean;
+  /** Whether the run does not show if it arrives. */
+  readonly isUnknown?: boolean;
 }
 
 export interface Diagram {
@@ -312,6 +326,8 @@ export interface StepDetails {
   readonly changes: readonly string[];
   /** The chain of events that caused this one, the newest first. */
   readonly chain: readonly { readonly n: number; readonly text: string }[];
+  /** Whether the chain lacks the step that sent one of its messages. */
+  readonly hasUnknownSender: boolean;
 }
 
 export interface StateDetails {

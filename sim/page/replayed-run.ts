@@ -4,13 +4,13 @@
  */
 
 import type { Scenario } from '../scenario/scenario.js';
-import { wordingOf } from '../system/form-of.js';
+import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { plainSubject } from '../system/plain-subject.js';
 import type { TraceLine } from '../trace/record.js';
-import { createReplayer, createVerifier, type Parting, type Trace } from '../trace/replay.js';
-import type { TraceSubject } from '../trace/subject.js';
+import { createReplayer, createVerifier, doubtAboutEnd, type Parting, type Trace } from '../trace/replay.js';
+import type { CommandSubject, TraceSubject } from '../trace/subject.js';
 import { reasonOf } from './problems.js';
-import { createRecord, locate, type Run } from './run.js';
+import { createRecord, locate, type Run, type RunRecord } from './run.js';
 
 /** The trace has its own words for the events, and there are no states to describe. */
 const WITHOUT_CODE = plainSubject({
@@ -21,6 +21,9 @@ const WITHOUT_CODE = plainSubject({
 });
 
 const SLICE = 100;
+/** A check decodes the whole state. */
+const CHECKED_AT_ONCE = 20;
+const BROKEN_BEFORE = 'It was already broken before this command. "wavetank view --until SECONDS" shows an earlier part.';
 /** The number of events after a position that are replayed with it, to learn when its messages arrive. */
 const LOOKAHEAD = 300;
 
@@ -44,6 +47,8 @@ export function replayedRun(
     failure,
     verdict: failure && 'invalid',
   });
+  const cut = doubtAboutEnd(trace);
+  if (cut !== undefined) record.doubt = { label: 'Recorded as broken', text: cut };
   if (subject === undefined) return { record, approach: () => false, work: () => undefined };
 
   const { moments } = record.timeline;
@@ -75,6 +80,7 @@ export function replayedRun(
     }
     return verified < moments.length;
   };
+  const checkMore = header.origin === 'recording' ? invariantChecker(record, subject) : () => undefined;
   const percent = (done: number): string => `${Math.floor((100 * done) / lines.length)} %`;
   return {
     record,
@@ -91,18 +97,54 @@ export function replayedRun(
       if (record.index(SLICE)) return `Finding causes: ${percent(record.causes.ofEvents.length)}`;
       if (!isVerifiable) return undefined;
       if (verifyMore()) return `Comparing the states with the record: ${percent(verified)}`;
+      const checked = surround(checkMore);
+      if (checked !== undefined) return `Checking the invariants: ${percent(checked)}`;
       isDone = true;
       record.notes.push(
         parted === undefined
-          ? `The replay matches the record in all ${lines.length} steps.`
-          : `The replay differs from the record at step ${parted.n}, on ${wordingOf(subject).member(parted.node)}: ${parted.how}. From there on the page shows no states. ` +
-              'The file was changed, or your code or Wavetank has changed since. Open it with the version that recorded it' +
-              (subject.differenceAt === undefined
-                ? ', or run its scenario: "npx wavetank sim --scenario FILE --trace NEW.jsonl".'
-                : '.'),
+          ? [`The replay matches the record in all ${lines.length} steps.`, record.changed ?? []].flat().join(' ')
+          : describeParting(record, parted),
       );
       return undefined;
     },
+  };
+}
+
+function describeParting({ timeline, changed }: RunRecord, { n, node, how }: Parting): string {
+  const remedy = {
+    recording: 'Open it with the version that recorded it.',
+    exploration: 'Run "wavetank explore" again.',
+    simulation: 'To see the run of the current code, write a new trace: "npx wavetank sim --scenario FILE --trace NEW.jsonl".',
+  }[timeline.trace.header.origin ?? 'simulation'];
+  return (
+    `The replay differs from the record at step ${n}, on ${wordingOf(timeline.subject).member(node)}: ${how}. From there on the page shows no states. ` +
+    `${changed ?? 'The file was changed, or your code or Wavetank has changed since.'} ${remedy}`
+  );
+}
+
+/**
+ * Real nodes check no invariants, so the page does. Each call checks some more steps, and returns how many it has checked so far.
+ * It returns undefined at the end, and after the first broken invariant. That one replaces a later failure of a node.
+ */
+function invariantChecker(record: RunRecord, subject: CommandSubject): () => number | undefined {
+  let checked = 0;
+  return () => {
+    const next = record.timeline.moments.slice(checked, checked + CHECKED_AT_ONCE);
+    if (subject.checkStep === undefined || record.breach !== undefined || next.length === 0) return undefined;
+    for (const moment of next) {
+      const { failure, calls = 0, wasBrokenBefore } = subject.checkStep(moment);
+      if (failure === undefined) continue;
+      if (failure.atUs > (record.failure?.atUs ?? Infinity)) return undefined;
+      const detail = wasBrokenBefore === true ? `${failure.detail}\n${BROKEN_BEFORE}` : failure.detail;
+      Object.assign(record, {
+        failure: { ...failure, detail },
+        verdict: 'invalid',
+        breach: { n: moment.line.n, calls },
+        check: formOfSubject(subject).checkOf?.(failure.property),
+      });
+      return undefined;
+    }
+    return (checked += next.length);
   };
 }
 

@@ -77,6 +77,7 @@ export function runFrame(
     run: {
       verdict,
       failure,
+      doubt: record.doubt,
       report: account?.report,
       selected: failure && selectedStep(timeline, account, chosen, cluster.nodes),
       participants: account && participantsAt(form, account, chosen),

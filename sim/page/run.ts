@@ -15,7 +15,7 @@ import { stateAt, type Timeline } from '../trace/timeline.js';
 import type { Failure, Observer } from '../world/state.js';
 import type { Account, Evidence } from './account.js';
 import type { Action } from './actions.js';
-import type { CallRow, HandFrame, Mark, Position } from './protocol.js';
+import type { CallRow, Doubt, HandFrame, Mark, Position } from './protocol.js';
 
 /** The maximum number of events of a run. The page keeps every state, and more would not fit into a browser's memory. */
 export const MAX_EVENTS = 300_000;
@@ -46,6 +46,13 @@ export interface RunRecord {
   isOver: boolean;
   verdict: string | undefined;
   failure: Failure | undefined;
+  doubt?: Doubt | undefined;
+  /** Names the user's files that have changed since the trace was written. */
+  changed?: string | undefined;
+  /** For an exploration and a recording: the function of the broken check. */
+  check?: object | undefined;
+  /** For a recording: the line that breaks an invariant, and the number of its calls up to the one that does. */
+  breach?: { readonly n: number; readonly calls: number };
   /** The lasting condition, as far as the run has come. A replayed run has it only in its failure. */
   lasting?: LastingRecord | undefined;
   /** While the user chooses the steps: the messages that can still be delivered. */
@@ -108,6 +115,7 @@ export function createRecord(trace: Trace<Scenario>, subject: TraceSubject): Run
 export function observeRecord(
   scenario: Scenario,
   subject: SystemSubject,
+  origin?: 'exploration',
 ): {
   readonly record: RunRecord;
   readonly observer: (nowUs: () => number) => Observer<unknown, unknown, unknown, unknown, unknown>;
@@ -115,7 +123,7 @@ export function observeRecord(
   const lines: TraceLine[] = [];
   const record = createRecord(
     {
-      header: { wavetank: 'trace', format: TRACE_FORMAT, version: '', about: '', scenario, failure: null },
+      header: { wavetank: 'trace', format: TRACE_FORMAT, version: '', about: '', scenario, failure: null, ...(origin && { origin }) },
       lines,
     },
     subject,

@@ -7,6 +7,8 @@ import type { Picture } from './run-frame.js';
 export interface Session {
   /** The position that is shown first. */
   readonly start: Position;
+  /** The node that is selected first; by default node 1. */
+  readonly firstNode?: number | undefined;
   /** Returns the new position, if the command moves it. @throws Error that says why nothing was changed. */
   handle(command: Command): Position | undefined;
   /** Does a small part of the work that is needed to show a position. Returns false if none was left. */

@@ -18,6 +18,8 @@ export interface SourceFile {
 export interface SourceReader {
   /** The file of the system, and the project's files that it imports. */
   readonly systemFiles: readonly string[];
+  /** A sentence that names the files which have changed since the trace was written. */
+  readonly changed?: string | undefined;
   read(file: string): SourceFile;
   /** Makes the calls, and gives the lines of each in the order in which they ran. It may leave out the last calls, but not the first. */
   linesOf(calls: readonly (() => unknown)[]): readonly (readonly SourceLine[])[];

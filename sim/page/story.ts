@@ -3,7 +3,7 @@
  * stepping.
  */
 
-import { factsOfScenario, type TakenStep } from '../story/facts.js';
+import type { TakenStep } from '../story/facts.js';
 import { reportFormOf } from '../story/form.js';
 import { trafficOf } from '../story/messages.js';
 import { reportOf } from '../story/report.js';
@@ -17,13 +17,15 @@ import type { AnySystem } from '../system/system.js';
 import type { Trace } from '../trace/replay.js';
 import type { Failure } from '../world/state.js';
 import { accountOf, type Account } from './account.js';
+import { doubtAfter } from './doubt.js';
 import { machineReport } from './machine-report.js';
 import type { Run, RunRecord } from './run.js';
+import { watchedRecord } from './watched-record.js';
 
 /** A run with more events than this is not simulated again to make a richer report, because the session cannot respond meanwhile. */
 const MAX_REPEATED = 30_000;
 
-const accounts = new WeakMap<RunRecord, Account>();
+const accounts = new WeakMap<Failure, Account>();
 
 /**
  * The account of a run's failure. Undefined if the run has no failure, or while the states of some events are missing.
@@ -37,8 +39,8 @@ export function accountOfRun(
 ): Account | undefined {
   const { record } = run;
   if (record.failure === undefined || !hasAllStates(record)) return undefined;
-  const account = accounts.get(record) ?? tell(run, record.failure, system, marksVariant);
-  if (account !== undefined) accounts.set(record, account);
+  const account = accounts.get(record.failure) ?? tell(run, record.failure, system, marksVariant);
+  if (account !== undefined) accounts.set(record.failure, account);
   return account;
 }
 
@@ -73,7 +75,7 @@ function tell(
   marksVariant: boolean,
 ): Account | undefined {
   const { timeline } = shown.record;
-  const { header, lines } = timeline.trace;
+  const { lines } = timeline.trace;
   const told = (run: WatchedRun): Account => {
     const report = {
       ...reportOf(run, failure),
@@ -85,18 +87,13 @@ function tell(
   const again =
     system && lines.length <= MAX_REPEATED ? runAgain(system, timeline.trace, marksVariant) : undefined;
   if (again !== undefined) {
-    const { trace } = again.timeline;
-    const isSame =
-      trace.header.failure?.property === failure.property &&
-      trace.lines.length === lines.length &&
-      trace.lines.every(({ at, node }, i) => at === lines[i]?.at && node === lines[i].node);
-    if (isSame) return told(again);
+    shown.record.doubt = doubtAfter(again.timeline.trace, timeline.trace, failure);
+    if (shown.record.doubt === undefined) return told(again);
     // The code may have changed. States that it has replayed fit no story, so the replay must first be compared with the record.
     while (shown.work() !== undefined);
     if (!hasAllStates(shown.record)) return undefined;
   }
-  const trace = { lines, header: { ...header, failure } };
-  return told({ timeline: { ...timeline, trace }, facts: factsOfScenario(header.scenario) });
+  return told(watchedRecord(shown.record, failure));
 }
 
 /**

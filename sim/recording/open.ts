@@ -97,6 +97,7 @@ export function openWith(
     format: TRACE_FORMAT,
     version: first.header.version,
     about: `${kindOf(first.header)}, node${ofNodes.size === 1 ? '' : 's'} ${[...ofNodes.keys()].join(', ')}`,
+    origin: 'recording',
     scenario: {
       ...base,
       system: systemOf(first.header),
@@ -119,7 +120,7 @@ function chooseWindow(
   if (window.fromUs > 0 || window.untilUs < endUs) {
     notes.push(
       `The timeline shows the seconds ${secondsOf(window.fromUs)} to ${secondsOf(window.untilUs)} of ${secondsOf(endUs)}. ` +
-        'For another part, open fewer files, or use --until and --events of `wavetank replay`.',
+        'For another part, give --until SECONDS to `wavetank view` or `wavetank replay`.',
     );
   }
   return window;

@@ -11,16 +11,21 @@ import { beyondBound, skippedCheck } from '../explore/system-checks.js';
 import { CheckRunner } from '../system/check-runner.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
-import { showData } from '../system/plain-subject.js';
+import type { Form } from '../system/forms.js';
+import { showData, subjectOf } from '../system/plain-subject.js';
 import type { AnyHintedSystem, AnySystem } from '../system/system.js';
+import type { NarratedCall } from '../system/narration.js';
+import type { Moment } from '../trace/subject.js';
 import { AUTHORED } from '../world/authored.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { failureBy, type Failure } from '../world/state.js';
-import { checkInvariants } from './check-views.js';
+import { checkInvariants, invariantNamed } from './check-views.js';
 import type { TestedCode } from './definition.js';
 import { SEEDS } from '../workload/arbitrary.js';
 import { drawCommand } from './draw.js';
-import { followCall, PURE, REPLIES, SURVIVES } from './model.js';
+import { REPLICATED_FORM } from './form.js';
+import { followCall, PURE, REPLIES, SURVIVES, type AppliedCommand } from './model.js';
+import { narratedCall } from './narrated-call.js';
 import { applyAlone } from './script.js';
 import { shown } from './words.js';
 
@@ -79,10 +84,19 @@ export function replicatedAbstraction(
       request: () => 'to take one more command',
       message: (choice) => (choice === '' ? 'a year passes' : shown(readValue(choice))),
       state: ({ state }) => showData(readValue(state), 600),
+      draw: ({ state }) => ({
+        facts: Object.fromEntries(Object.entries(readValue(state) as OpenState).map(([name, value]) => [name, shown(value)])),
+      }),
     },
   }) as unknown as AnySystem;
+  const form: Form = {
+    ...REPLICATED_FORM,
+    narrate: (moment) => narrate(code, moment),
+    checkOf: (property) => invariantNamed(code, property)?.holds,
+  };
   return {
     ...system,
+    subject: { ...subjectOf(system), form },
     machinesCheckedBy: (own, scenario) => replicatedAbstraction(code, own).machineOf(scenario),
     leftOutOfExploration: (settings) => [
       ...namesIn(eventually, atEnd).map((name) => skippedCheck(name)),
@@ -137,17 +151,27 @@ function alone(
 function take(code: TestedCode, before: Alone, command: Choice, runner?: CheckRunner): Alone {
   if (command === '') return { ...before, now: before.now + YEAR_MS };
   const plain = readValue(before.state) as OpenState;
-  const call = applyAlone(code, closeContents(plain), {
-    command,
-    clientVersion: code.version,
-    now: before.now,
-  });
+  const call = callOf(code, plain, command, before.now);
   let { state } = before;
   const broken = failureBy(() => {
     state = followCall(code, plain, call).text;
     checkInvariants(code, call, runner);
   }, 0);
   return { ...before, state, broken };
+}
+
+function callOf(code: TestedCode, state: OpenState, command: Choice, now: number): AppliedCommand {
+  return applyAlone(code, closeContents(state), { command, clientVersion: code.version, now });
+}
+
+/** The explorer gives a node one event in each turn. */
+function narrate(code: TestedCode, { before, events: [event] }: Moment): readonly NarratedCall[] {
+  if (event?.type !== 'MessageReceived') return [];
+  const { state, now, allowed } = before as Alone;
+  const command = event.message as Choice;
+  if (allowed === 0) return [];
+  if (command === '') return [{ who: 'cluster', parts: () => ['a year passes'] }];
+  return [narratedCall(code, callOf(code, readValue(state) as OpenState, command, now))];
 }
 
 /** Chooses commands that each change the state when they come in sequence, so that they fit together, and one of every other `type`. */

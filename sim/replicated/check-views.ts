@@ -18,6 +18,10 @@ export function invariantsOf({ definition }: TestedCode): readonly Check[] {
   return invariantsIn(definition.invariants, definition.always);
 }
 
+export function invariantNamed(code: TestedCode, name: string): Check | undefined {
+  return invariantsOf(code).findLast((each) => each.name === name);
+}
+
 function invariantsIn(...fields: readonly NamedChecks[]): readonly Check[] {
   return checksIn('always', ...fields).map((check) => {
     const what = `the invariant "${check.name}"`;
@@ -83,7 +87,7 @@ function tryAlone(
 
 /** Whether an invariant did not hold before this call either. One that reads its step says nothing of a state alone. */
 export function wasBrokenBefore(code: TestedCode, call: Applied, name: string): boolean {
-  const check = invariantsOf(code).findLast((each) => each.name === name);
+  const check = invariantNamed(code, name);
   if (call.type === 'Migration' || check === undefined) return false;
   const { readsStep, fails } = tryAlone(check, call.before);
   return fails && !readsStep;

@@ -1,10 +1,8 @@
 /** One run of a replicated state machine: its clients, its checks, and its steps for a failure report. */
 
 import { bytesOfAgenda, dueTimer, type Times } from '../../core/replicated/agenda.js';
-import { codeAt, runMigration } from '../../core/replicated/code.js';
 import { whyNoLeader } from '../../core/replicated/founding.js';
 import { NO_NODE } from '../../core/machine/units.js';
-import { openContents } from '../../core/replicated/contents.js';
 import type { ReplicatedStep } from '../../core/replicated/machine.js';
 import type { Answer, Request } from '../../core/replicated/protocol.js';
 import type { Stored } from '../../core/replicated/records.js';
@@ -31,13 +29,13 @@ import type { TestedCode } from './definition.js';
 import { drawnReads } from './draw.js';
 import { judgeEnding } from './ending.js';
 import { checkFrom, versionsOfRun } from './history.js';
-import { MIGRATES, thrownBy } from './model.js';
+import { MIGRATES } from './model.js';
+import { narratedCall } from './narrated-call.js';
 import { AGREE, CHANGES, LINEARIZABLE, ONCE, Oracle, WATCHES } from './oracle.js';
 import { createOrders } from './orders.js';
 import { createOutside } from './outside.js';
 import { PACE_MS, timerScaleOf, type Settings } from './storms.js';
 import { describeNode } from './subject.js';
-import { describeCall } from './words.js';
 
 const NO_CHANGE =
   'no command has changed the state. `apply` must change its first argument in place, because what it returns is only the reply. If it does that, let `commands` make some that it accepts';
@@ -267,13 +265,7 @@ function narrator(
       line,
       step: line,
       sentIn: undefined,
-      who: 'cluster',
-      parts: () => describeCall(call),
-      states: () => ({ before: openContents(call.before), after: openContents(call.after) }),
-      again() {
-        const own = codeAt(code, call.version);
-        return call.type === 'Command' ? thrownBy(own, call) : runMigration(own, call.before, call.from);
-      },
+      ...narratedCall(code, call),
     });
   };
 }

@@ -17,8 +17,9 @@ import { drawRaft } from '../trace/drawing.js';
 import type { CommandSubject, Moment, SizeField, StateField, SystemSubject } from '../trace/subject.js';
 import { failureBy } from '../world/state.js';
 import type { TestedCode } from './definition.js';
-import { checkInvariants, wasBrokenBefore } from './check-views.js';
+import { checkInvariants, invariantNamed, wasBrokenBefore } from './check-views.js';
 import { REPLICATED_FORM } from './form.js';
+import { narratedCall } from './narrated-call.js';
 import { describeCall, describeOutcome, shown } from './words.js';
 
 const MAX_STATE_CHARS = 600;
@@ -131,7 +132,9 @@ export function replicatedSubject(
     `node ${node}: ${describeNode(state)}`,
     `  state: ${showData(stateOf(state), MAX_STATE_CHARS)}`,
   ];
-  const form: Form = { ...REPLICATED_FORM, callsIn: (moment) => callsIn(code, moment).flatMap(describeCall) };
+  const form: Form = { ...REPLICATED_FORM, callsIn: (moment) => callsIn(code, moment).flatMap(describeCall),
+ narrate: (moment) => callsIn(code, moment).map((call) => narratedCall(code, call)),
+ checkOf: (property) => invariantNamed(code, property)?.holds };
   return {
     ...plain,
     form,
@@ -152,11 +155,11 @@ export function replicatedSubject(
     ownFirst: ({ replica, ...rest }: ReplicatedState) => ({ replica, ...rest }),
     checkStep(moment) {
       let checks = 0;
-      for (const call of callsIn(code, moment)) {
+      for (const [place, call] of callsIn(code, moment).entries()) {
         const own = codeAt(code, call.version);
         const failure = failureBy(() => void (checks += checkInvariants(own, call)), moment.line.at);
         if (failure !== undefined)
-          return { checks, failure, wasBrokenBefore: wasBrokenBefore(own, call, failure.property) };
+          return { checks, failure, calls: place + 1, wasBrokenBefore: wasBrokenBefore(own, call, failure.property) };
       }
       return { checks, failure: undefined };
     },

@@ -12,6 +12,7 @@ import type { Assumptions } from '../faults/assumptions.js';
 import type { ScheduledStep, StepOf, StepSchedule } from '../scenario/schedule.js';
 import { countEffect } from '../world/fault-effects.js';
 import { setClock } from '../world/node-clocks.js';
+import { departureOf, withDeparture } from '../world/departures.js';
 import { sendMessage } from '../world/sending.js';
 import { callAt, nodeOf, type World } from '../world/state.js';
 import { allowsStep } from './assumptions.js';
@@ -71,8 +72,9 @@ export function followSchedule<S, M, Q, A, D>(
   let delayUs = 0;
   const nodes = world.nodes.map(
     (own) =>
-      new ScheduledNode(world, own, ({ to, messages }) => {
-        for (const message of messages) mail.send(own.id, to, message, currentId, world.nowUs);
+      new ScheduledNode(world, own, (send) => {
+        for (const message of send.messages)
+          mail.send(own.id, send.to, message, currentId, world.nowUs, departureOf(send));
       }),
   );
 
@@ -84,7 +86,8 @@ export function followSchedule<S, M, Q, A, D>(
     trial?.messages.set(step.id, message);
     if (sentBy !== step.sentBy || place !== step.place)
       trial?.taken.splice(-1, 1, { ...step, sentBy, place });
-    node.receive({ type: 'MessageReceived', from: nodeOf(world, step.from).id, message: message as M }, step);
+    const event = { type: 'MessageReceived', from: nodeOf(world, step.from).id, message: message as M } as const;
+    node.receive(withDeparture(event, sent.line), step);
     return true;
   };
   const perform = (node: Node, step: ScheduledStep): boolean => {
@@ -245,7 +248,7 @@ export function followSchedule<S, M, Q, A, D>(
         if (state === undefined) mail.excuse(id, world.nowUs - (linkUs ?? 0));
       for (const { from, to, sent } of mail.owed()) {
         const sentUs = linkUs === undefined ? world.nowUs : sent.sentUs;
-        sendMessage(world, nodeOf(world, from).id, nodeOf(world, to).id, sent.message as M, sentUs);
+        sendMessage(world, nodeOf(world, from).id, nodeOf(world, to).id, sent.message as M, sent.line, sentUs);
       }
       for (const node of nodes) node.release();
       clients?.release();

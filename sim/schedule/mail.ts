@@ -12,6 +12,8 @@ export interface Sent {
   /** The position of this message among all messages of the run, from 1. */
   readonly serial: number;
   readonly sentUs: number;
+  /** The trace line that sent it, in a recorded run. */
+  readonly line: number | undefined;
   isDelivered: boolean;
 }
 
@@ -43,7 +45,7 @@ export interface Waiting {
 }
 
 export interface Mail {
-  send(from: number, to: number, message: unknown, sentBy: number, nowUs: number): void;
+  send(from: number, to: number, message: unknown, sentBy: number, nowUs: number, line?: number): void;
   deliverable(step: Pick<StepOf<'Deliver'>, 'from' | 'node' | 'message'>, nowUs: number): readonly Sent[];
   deliver(step: StepOf<'Deliver'>, sent: Sent): void;
   /**
@@ -76,14 +78,14 @@ export function createMail(nodes: number, typeOf: (message: unknown) => string, 
     );
   let serial = 0;
   return {
-    send(from, to, message, sentBy, nowUs) {
+    send(from, to, message, sentBy, nowUs, line) {
       const [link, type] = [linkOf(from, to), typeOf(message)];
       const list = link.get(type) ?? [];
       const last = list.at(-1);
       if (last === undefined) link.set(type, list);
       serial += 1;
       const place = last?.sentBy === sentBy ? last.place + 1 : 0;
-      const sent = { message, sentBy, place, serial, sentUs: nowUs, isDelivered: false };
+      const sent = { message, sentBy, place, serial, sentUs: nowUs, line, isDelivered: false };
       list.push(sent);
       underWay.set(sent, { from, to, type, sent });
     },

@@ -10,8 +10,7 @@ export function withStoryWords(timeline: Timeline): Timeline {
   const { subject } = timeline;
   const { callsIn } = formOfSubject(subject);
   if (callsIn === undefined) return timeline;
-  // A recording may lack the nodes that got a message.
-  const traffic = { ...trafficOf(timeline), ...(subject.nodes && { isLost: () => false }) };
+  const traffic = trafficOf(timeline);
   return {
     ...timeline,
     wordsOf(n) {

@@ -47,8 +47,9 @@ export function trafficOf(timeline: Timeline): Traffic {
     sentUs < scheduledUs ? delayUs > minDelayUs + LATE_US : delayUs > Math.min(lateUs, alwaysLateUs);
   // Around a spike, no link loses anything. A message that no step has taken waits in a queue.
   const queuedUs = timeline.trace.header.failure?.lasting?.spike?.firstUs ?? Infinity;
-  const isLost = ({ n, receipts }: Sent): boolean =>
+  const isLost = ({ n, receipts, isUncertain }: Sent): boolean =>
     receipts.length === 0 &&
+    !isUncertain &&
     timeOf(n) < queuedUs &&
     neverLoses !== true &&
     (endUs - timeOf(n) > lateUs || (timeOf(n) < scheduledUs && n < lastLine(timeline)));

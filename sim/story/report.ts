@@ -74,7 +74,7 @@ export function reportFailure<Settings, S, M, Q, A, D>(
 export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
   const { timeline, facts } = run;
   const { subject, nodes } = timeline;
-  const { scenario } = timeline.trace.header;
+  const { scenario, origin } = timeline.trace.header;
   const form = reportFormOf(timeline);
   const own = form.storyOf?.(run, failure);
   // A failure of a cost limit (`atMost`) is explained by its message counts, so its report lists no steps.
@@ -85,7 +85,7 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
   const spike = failure.lasting?.spike;
   const last = entries.findLast(({ atUs }) => atUs === failure.atUs);
   const conditions = (only?: readonly string[]): readonly string[] =>
-    describeConditions(scenario, wordingOf(subject), only);
+    origin === undefined ? describeConditions(scenario, wordingOf(subject), only) : [];
   return {
     seed: scenario.seed,
     property: failure.property,
@@ -153,7 +153,7 @@ function sizeOf({ timeline, facts: { narration, injected } }: WatchedRun): strin
     return `${many(narration.steps.filter(({ step }) => step !== undefined).length, narration.noun ?? 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
   const calmUs = trace.header.scenario.calm.atMs * 1_000;
   const calm = moments.filter(({ line }) => line.at >= calmUs).length;
-  if (lasting !== undefined || calm === 0 || calm === moments.length)
+  if (lasting !== undefined || trace.header.origin !== undefined || calm === 0 || calm === moments.length)
     return `${many(moments.length, 'step')} on ${members}${faults}`;
   return `${many(moments.length - calm, 'step')} on ${members} (and ${calm} in the calm)${faults}`;
 }

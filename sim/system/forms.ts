@@ -14,7 +14,7 @@ import type { StoryRow } from '../story/rows.js';
 import type { AnyEvent } from '../trace/any-machine.js';
 import type { Moment, NamedForm, TraceSubject } from '../trace/subject.js';
 import type { Timeline } from '../trace/timeline.js';
-import type { Narration } from './narration.js';
+import type { NarratedCall, Narration } from './narration.js';
 import type { Timer } from './timers.js';
 
 /** The name by which scenarios, traces and reports refer to the store. */
@@ -56,6 +56,10 @@ interface PageSteps {
   readonly exportedState?: (n: number) => unknown;
   /** The timers that a node has set, after its step `last`. By default the page shows none. */
   readonly timersAfter?: (timeline: Timeline, last: Moment) => readonly Timer[];
+  /** The calls of the user's code in a replayed step, for the story of a run that the simulator does not repeat. */
+  readonly narrate?: (moment: Moment) => readonly NarratedCall[];
+  /** The user's function that checks a property, if the system's `properties` do not have it. */
+  readonly checkOf?: (property: string) => object | undefined;
   /** Whether a request comes from a client. By default each does. */
   readonly isFromClient?: (request: AnyEvent) => boolean;
   /** The texts of line `n`, from all rows of the report. By default the page shows how the line changes a state. */

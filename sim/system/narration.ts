@@ -34,6 +34,9 @@ export interface NarratedStep {
   readonly again?: (() => unknown) | undefined;
 }
 
+/** A step without its place in a run. */
+export type NarratedCall = Pick<NarratedStep, 'who' | 'parts' | 'states' | 'again'>;
+
 /** Receives the narration. Only a run that is made for a report has a listener, so a sweep keeps no steps. */
 export interface NarrationListener {
   /** The number of lines that the run's trace has now. */

@@ -1,13 +1,12 @@
 /**
  * Finds the cause of every event of a trace: the earlier line that sent its message, set its timer or issued its write.
  *
- * A trace records inputs, so sends are known by replaying: every `Send` effect is a message on its link. A receipt is matched to
- * an earlier send of the same content on the same link. If several sends have that content, the trace of a simulated run says
- * which it was. Otherwise the oldest that has not arrived is taken, and if all have, the receipt counts as a duplicate of the
- * newest. That is a guess, but the content is always right.
+ * A trace records inputs, so sends are known by replaying: every `Send` effect is a message on its link. A receipt names the line
+ * that sent it. A real message carries no such number, and neither do some in old traces. Its sender is then known only if no
+ * other message can have been the one (`provedSend`).
  */
 
-import type { TraceLine } from './record.js';
+import type { TraceHeader, TraceLine } from './record.js';
 import type { Moment } from './subject.js';
 import type { Timeline } from './timeline.js';
 
@@ -20,6 +19,8 @@ export interface Sent {
   readonly message: unknown;
   /** The trace lines that received the message, in ascending order. */
   readonly receipts: readonly number[];
+  /** Whether it may have arrived although it has no receipts: an equal message has, or the receiver's steps may be missing. */
+  readonly isUncertain: boolean;
 }
 
 /** The cause of one event. */
@@ -38,7 +39,9 @@ export type EventCause =
   /** A request of a client. Clients have no lines in the trace. */
   | { readonly type: 'Asked' }
   /** The trace shows no cause, as for a message from a node that was not recorded, or a timer that no line set. */
-  | { readonly type: 'Unknown' };
+  | { readonly type: 'Unknown' }
+  /** One of several equal messages. The trace does not say which. */
+  | { readonly type: 'Unproved' };
 
 export interface Causes {
   readonly timeline: Timeline;
@@ -52,10 +55,16 @@ export interface Causes {
 
 interface OpenSend extends Sent {
   readonly receipts: number[];
+  isUncertain: boolean;
 }
 
-/** The messages of one link by their content, each list in the order of sending. */
-type Link = Map<string, OpenSend[]>;
+/** The messages of one link that have the same content. */
+interface EqualSends {
+  /** In the order of sending. */
+  readonly sends: OpenSend[];
+  /** Whether a receipt of this content had no known sender. Any of the sends may then have arrived. */
+  isMixedUp: boolean;
+}
 
 /** The pending timer, writes and reads of a node since its last start. */
 interface RunNotes {
@@ -87,7 +96,14 @@ export function followCauses(timeline: Timeline): {
   readonly add: (moment: Moment) => void;
 } {
   const { subject } = timeline;
-  const links = new Map<string, Link>();
+  const { origin } = timeline.trace.header;
+  const known = new Map<string, EqualSends>();
+  const equalTo = (from: number, to: number, message: unknown): EqualSends => {
+    const key = `${from}>${to} ${subject.messageKey(message)}`;
+    const equal = known.get(key) ?? { sends: [], isMixedUp: false };
+    known.set(key, equal);
+    return equal;
+  };
   const runs = new Map<number, RunNotes>();
   const sent: OpenSend[] = [];
   const requests = new Map<string, number>();
@@ -104,14 +120,7 @@ export function followCauses(timeline: Timeline): {
     events.forEach((event, i) => {
       switch (event.type) {
         case 'MessageReceived':
-          causes.push(
-            arrive(
-              links.get(linkKey(event.from, node)),
-              subject.messageKey(event.message),
-              n,
-              departureOf(line, i),
-            ),
-          );
+          causes.push(arrive(equalTo(event.from, node, event.message), n, departureOf(line, i), origin));
           break;
         case 'RequestReceived':
           requests.set(requestKey(node, notes.run, event.token), n);
@@ -137,7 +146,11 @@ export function followCauses(timeline: Timeline): {
       switch (effect.type) {
         case 'Send':
           for (const message of effect.messages) {
-            sent.push(depart(links, { n, from: node, to: effect.to, message }, subject.messageKey(message)));
+            const { sends, isMixedUp } = equalTo(node, effect.to, message);
+            const isUncertain = isMixedUp || origin === 'recording';
+            const open = { n, from: node, to: effect.to, message, receipts: [], isUncertain };
+            sends.push(open);
+            sent.push(open);
           }
           break;
         case 'Persist':
@@ -158,47 +171,48 @@ export function followCauses(timeline: Timeline): {
   return { causes: { timeline, ofEvents, sent, requests }, add };
 }
 
-function linkKey(from: number, to: number): string {
-  return `${from}>${to}`;
-}
-
 function requestKey(node: number, run: number, token: number): string {
   return `${node}.${run}.${token}`;
 }
 
-function depart(links: Map<string, Link>, base: Omit<Sent, 'receipts'>, content: string): OpenSend {
-  const key = linkKey(base.from, base.to);
-  let link = links.get(key);
-  if (link === undefined) links.set(key, (link = new Map()));
-  const open: OpenSend = { ...base, receipts: [] };
-  const same = link.get(content);
-  if (same === undefined) link.set(content, [open]);
-  else same.push(open);
-  return open;
-}
-
 function arrive(
-  link: Link | undefined,
-  content: string,
+  equal: EqualSends,
   n: number,
   departed: number | undefined,
+  origin: TraceHeader['origin'],
 ): EventCause {
-  const same = link?.get(content);
-  if (same === undefined) return { type: 'Unknown' };
+  const { sends } = equal;
+  const found = departed === undefined ? provedSend(equal, origin) : sendOfLine(sends, departed);
+  if (found !== undefined) {
+    found.receipts.push(n);
+    return { type: 'Sent', n: found.n, copy: found.receipts.length > 1 };
+  }
+  // The named line has sent nothing like this, so the network has damaged the message.
+  if (departed !== undefined) return { type: 'Unknown' };
+  if (!equal.isMixedUp) for (const send of sends) send.isUncertain = true;
+  equal.isMixedUp = true;
+  return { type: sends.length === 0 ? 'Unknown' : 'Unproved' };
+}
+
+function sendOfLine(sends: readonly OpenSend[], line: number): OpenSend | undefined {
   // Search from the end, because an idle leader sends the same heartbeat thousands of times.
-  const recorded =
-    departed === undefined
-      ? []
-      : same
-          .slice(same.findLastIndex((message) => message.n < departed) + 1)
-          .filter((message) => message.n === departed);
-  const candidates = recorded.length > 0 ? recorded : same;
-  const found =
-    candidates.find(({ receipts }) => receipts.length === 0) ??
-    (candidates[candidates.length - 1] as OpenSend);
-  const copy = found.receipts.length > 0;
-  found.receipts.push(n);
-  return { type: 'Sent', n: found.n, copy };
+  return oldestUnderWay(sends.slice(sends.findLastIndex(({ n }) => n < line) + 1).filter(({ n }) => n === line));
+}
+
+/** The send of a receipt that names none. Undefined if it may be another one. */
+function provedSend({ sends, isMixedUp }: EqualSends, origin: TraceHeader['origin']): OpenSend | undefined {
+  // The explorer does not tell equal messages apart, so each order of them is the same path.
+  if (origin === 'exploration') return oldestUnderWay(sends);
+  if (isMixedUp) return undefined;
+  if (origin === undefined) return sends.length === 1 ? sends[0] : undefined;
+  // A real link repeats no message. So the receipt is of the last send, if all earlier ones have arrived.
+  const [last, before] = [sends.at(-1), sends.at(-2)];
+  return last?.receipts.length === 0 && before?.receipts.length !== 0 ? last : undefined;
+}
+
+/** If all have arrived, a further receipt is a copy of the newest. */
+function oldestUnderWay(sends: readonly OpenSend[]): OpenSend | undefined {
+  return sends.find(({ receipts }) => receipts.length === 0) ?? sends.at(-1);
 }
 
 /** The trace line that sent a received message, if the trace has recorded it. */
@@ -238,6 +252,7 @@ export function linesBehind(cause: EventCause): readonly number[] {
       return cause.lines;
     case 'Asked':
     case 'Unknown':
+    case 'Unproved':
       return [];
   }
 }

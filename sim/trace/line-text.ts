@@ -73,6 +73,8 @@ export function describeCause(
       return `line ${cause.lines.join(', ')} wrote what is now ${happened?.type === 'WriteFailed' ? 'lost' : 'durable'}`;
     case 'Asked':
       return 'a client asked';
+    case 'Unproved':
+      return 'one of several equal messages arrived; the record does not say which';
     case 'Unknown':
       if (!hasStates(timeline, line.n)) return 'the record does not give the cause';
       return happened?.type === 'TimerFired'

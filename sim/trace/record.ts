@@ -26,6 +26,7 @@ import type { Failure } from '../world/state.js';
  *   A `Squall` may have a `chain`. The lines are as in format 8.
  * - 10: the scenario may have a `MessageFault`. The lines are as in format 9.
  * - 11: in a file, any text may have marks in place of private values. The reader fills them in before a replay.
+ *   The header has `lineCount`, and may have `origin`.
  *
  * `scenario/migrations` and `stored-requests.ts` read the earlier forms of faults and requests.
  */
@@ -45,6 +46,10 @@ export interface TraceHeader<Tried extends Scenario = Scenario> {
   readonly failure: Failure | null;
   /** The user's file that exports the system of the scenario; absent for the systems that come with Wavetank. */
   readonly source?: SystemSource;
+  /** The number of lines that follow in the file. Absent before format 11. */
+  readonly lineCount?: number;
+  /** Absent for a run of the simulator. Otherwise the scenario gives only the system, its settings and its nodes. */
+  readonly origin?: 'exploration' | 'recording';
 }
 
 /** @opaque */
@@ -58,7 +63,7 @@ export interface SystemSource {
 }
 
 /** A header without the fields that identify the format. */
-export type TraceAbout<Tried extends Scenario = Scenario> = Omit<TraceHeader<Tried>, 'wavetank' | 'format'>;
+export type TraceAbout<Tried extends Scenario = Scenario> = Omit<TraceHeader<Tried>, 'wavetank' | 'format' | 'lineCount'>;
 
 /** @opaque */
 export type TraceLine = StartLine | TurnLine | CrashLine;
@@ -108,6 +113,8 @@ export interface TurnLine extends LineBase {
 
 export interface CrashLine extends LineBase {
   readonly crash: true;
+  /** In a recording: the node's files end here, and it may have run on. @internal */
+  readonly isUnrecorded?: true;
 }
 
 /** The forms of a client's request in a trace. A system with a form of its own adds it by declaration merging. */
@@ -128,6 +135,6 @@ export type TraceEvent =
 
 /** A whole trace as text: one JSON value a line, the header first. */
 export function formatTrace(about: TraceAbout<Scenario>, lines: readonly TraceLine[]): string {
-  const header: TraceHeader<Scenario> = { wavetank: 'trace', format: TRACE_FORMAT, ...about };
+  const header: TraceHeader<Scenario> = { wavetank: 'trace', format: TRACE_FORMAT, ...about, lineCount: lines.length };
   return [header, ...lines].map((line) => JSON.stringify(line)).join('\n') + '\n';
 }

@@ -3,6 +3,7 @@
 import { mixWord } from '../../core/data/digest.js';
 import type { HostEffect, Step } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
+import { departureOf, withDeparture } from '../world/departures.js';
 import type { Observer } from '../world/state.js';
 import type { AnyEffect, AnyEvent } from './any-machine.js';
 import type { Notation } from './notation.js';
@@ -34,7 +35,6 @@ export function createObserver<S, M, Q, A, D>(
 ): Observer<S, M, Q, A, D> {
   const hashes = new Map<number, number>();
   const names = writer.names ?? writer.roles;
-  const departures = new WeakMap<object, number>();
   const line = (node: NodeId): Pick<TraceLine, 'n' | 'at' | 'node' | 'name'> => ({
     n: lines.length + 1,
     at: nowUs(),
@@ -53,8 +53,7 @@ export function createObserver<S, M, Q, A, D>(
   };
   const writeEvent = (event: AnyEvent): TraceEvent => {
     const written = writer.writeEvent(event);
-    const sent =
-      event.type === 'MessageReceived' && isObject(event.message) ? departures.get(event.message) : undefined;
+    const sent = departureOf(event);
     return sent === undefined ? written : ({ ...written, sent } as TraceEvent);
   };
   return {
@@ -69,7 +68,7 @@ export function createObserver<S, M, Q, A, D>(
         stored: stored.map(({ key, value }) => [key, writer.writeRecord(value)] as const),
       };
       lines.push({ ...line(node), start, ...outcome(node, 0, step) });
-      noteDepartures(departures, step.effects, lines.length);
+      noteDepartures(step.effects, lines.length);
     },
     stepped(node, _before, turn, step, bent) {
       const { monotonic, wall } = turn.now;
@@ -86,7 +85,7 @@ export function createObserver<S, M, Q, A, D>(
         saw: turn.events.map((event) => writer.describeEvent(event)),
         ...outcome(node, hashes.get(node) ?? 0, step),
       });
-      noteDepartures(departures, step.effects, lines.length);
+      noteDepartures(step.effects, lines.length);
     },
     synced() {
       // A disk sync gets no trace line. Its result shows when the node receives `WriteCompleted`, or in the records with which it
@@ -107,17 +106,6 @@ export function foldStep(
   return mixWord(mixWord(hash, hashOf(step.state)), hashOf(step.effects)) >>> 0;
 }
 
-/**
- * Remembers that trace line `n` sent the messages in `effects`. They are keyed by object identity, which tells equal messages
- * apart, because the simulated network delivers the very object that was sent.
- */
-function noteDepartures(departures: WeakMap<object, number>, effects: readonly AnyEffect[], n: number): void {
-  for (const effect of effects) {
-    if (effect.type !== 'Send') continue;
-    for (const message of effect.messages) if (isObject(message)) departures.set(message, n);
-  }
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null;
+function noteDepartures(effects: readonly AnyEffect[], n: number): void {
+  for (const effect of effects) if (effect.type === 'Send') withDeparture(effect, n);
 }

@@ -59,7 +59,34 @@ export function parseTrace(text: string): Trace {
       throw new Error(`line ${rows[i + 1]?.line} of the trace is not event ${i + 1}; was the file changed?`);
     }
   });
-  return { header: { failure: null, ...header } as TraceHeader, lines: lines as TraceLine[] };
+  requireAllLines(header, lines.length);
+  // The header of a released trace names an exploration only in its `about`.
+  const isExplored = header.lineCount === undefined && String(header.about).startsWith('exploration:');
+  return {
+    header: { failure: null, ...header, ...(isExplored && { origin: 'exploration' }) } as TraceHeader,
+    lines: lines as TraceLine[],
+  };
+}
+
+function requireAllLines({ lineCount, failure }: Partial<TraceHeader>, found: number): void {
+  if (lineCount === undefined || lineCount === found) return;
+  if (!(found < lineCount))
+    throw new Error(`the trace has ${found} steps, but its first line says otherwise; was the file changed?`);
+  throw new Error(
+    `the file ends ${failure ? 'before the failure' : 'early'}, after ${found} of ${lineCount} steps. It was cut off. ` +
+      'Copy it again, or run its scenario: wavetank sim --scenario FILE --trace NEW.jsonl',
+  );
+}
+
+/**
+ * For a trace without `lineCount` whose failure comes after its last line: says that it may be cut off. That proves nothing,
+ * because some checks run when the nodes are idle.
+ */
+export function doubtAboutEnd({ header, lines }: Trace<Scenario>): string | undefined {
+  const { lineCount, origin, failure, format } = header;
+  const lastUs = lines.at(-1)?.at ?? 0;
+  if (lineCount !== undefined || origin !== undefined || (failure?.atUs ?? 0) <= lastUs) return undefined;
+  return `The last step is at ${lastUs / 1_000} ms, before the failure. The file may be cut off: format ${format} does not record its end.`;
 }
 
 /** For a file that is not a trace: says what it holds instead, and what can be done with it. */

@@ -125,6 +125,8 @@ export interface CommandSubject extends TraceSubject {
   checkStep?(moment: Moment): {
     readonly checks: number;
     readonly failure: Failure | undefined;
+    /** With a failure: the number of the step's calls up to and including the one that fails. */
+    readonly calls?: number;
     readonly wasBrokenBefore?: boolean;
   };
   /** The same state, with the fields in the order in which a diff lists them: the user's first. */

@@ -4,6 +4,9 @@ const FRAME = /^\s+at (?:async )?(?:.*? \()?(.+?):(\d+)(?::\d+)?\)?(?: \{)?$/gm;
 const FOREIGN = /^node:|(^|[\\/])node_modules[\\/]|<anonymous>/;
 const ABSOLUTE = /^(file:|[\\/]|[a-z]:\\)/i;
 
+/** The folders of an absolute path in a frame. A report trims and shortens lines, so neither the indent nor the end is certain. */
+const FOLDERS_IN_FRAME = /(^\s*at (?:async )?(?:[^\n(]* \()?|\bat (?:[^\n(]{0,200} \()?(?=file:))(?:file:|[\\/]|[a-z]:\\)[^\n]*[\\/]/gim;
+
 export interface SourceLine {
   /** A path or a URL. It may come from a trace, so whoever reads the file must not trust it. */
   readonly file: string;
@@ -23,4 +26,9 @@ export function placeInStack(text: string): string | undefined {
   if (frame === undefined) return undefined;
   const { file, line } = frame;
   return `${ABSOLUTE.test(file) ? file.replace(/^.*[\\/]|\?.*$/g, '') : file}:${line}`;
+}
+
+/** Leaves only the name of each file that a stack trace gives by its absolute path. */
+export function withoutFolders(text: string): string {
+  return text.includes('at ') ? text.replace(FOLDERS_IN_FRAME, '$1') : text;
 }

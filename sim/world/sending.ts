@@ -1,15 +1,25 @@
 /** Puts the messages between nodes on the network. Each passes `sendMessage` once, whatever then becomes of it. */
 
 import { takeDurable } from '../../core/machine/held-sends.js';
+import type { Send } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { streamOf } from './chance.js';
+import { departureOf, withDeparture } from './departures.js';
 import { pushEvent } from './event-queue.js';
 import { mangle } from './mangle.js';
 import { arrivals, linkOf, takeLoss } from './network.js';
 import type { SimNode, World } from './state.js';
 
+export function sendAll<S, M, Q, A, D>(world: World<S, M, Q, A, D>, from: NodeId, send: Send<M>): void {
+  const line = departureOf(send);
+  for (const message of send.messages) sendMessage(world, from, send.to, message, line);
+}
+
 /**
- * Sends a message over the simulated network. @param sentUs is earlier than now for a message that was sent during a schedule and
+ * Sends a message over the simulated network.
+ *
+ * @param line the trace line that sent it, in a recorded run.
+ * @param sentUs is earlier than now for a message that was sent during a schedule and
  * was still in flight at its end.
  */
 export function sendMessage<S, M, Q, A, D>(
@@ -17,11 +27,12 @@ export function sendMessage<S, M, Q, A, D>(
   from: NodeId,
   to: NodeId,
   message: M,
+  line: number | undefined,
   sentUs = world.nowUs,
 ): void {
   const isLost = takeLoss(linkOf(world.network, from, to));
-  if (world.chain === undefined) transmit(world, from, to, message, sentUs, isLost);
-  else world.chain.pass(from, to, message, () => transmit(world, from, to, message, world.nowUs, isLost));
+  if (world.chain === undefined) transmit(world, from, to, message, line, sentUs, isLost);
+  else world.chain.pass(from, to, message, () => transmit(world, from, to, message, line, world.nowUs, isLost));
 }
 
 function transmit<S, M, Q, A, D>(
@@ -29,6 +40,7 @@ function transmit<S, M, Q, A, D>(
   from: NodeId,
   to: NodeId,
   message: M,
+  line: number | undefined,
   sentUs: number,
   isLost: boolean,
 ): void {
@@ -44,13 +56,12 @@ function transmit<S, M, Q, A, D>(
       corrupt === undefined
         ? message
         : mangle(message, streamOf(network.seed, 'damage', `${from}>${to}`), corrupt);
-    const event = { type: 'MessageReceived', from, message: arriving } as const;
+    const event = withDeparture({ type: 'MessageReceived', from, message: arriving } as const, line);
     pushEvent(world.queue, atUs, { type: 'Event', node: to, event, link, connection });
   }
 }
 
 export function sendDurable<S, M, Q, A, D>(world: World<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
   if (node.heldSends.length === 0) return;
-  for (const { to, messages } of takeDurable(node.heldSends, node.durableWrite))
-    for (const message of messages) sendMessage(world, node.id, to, message);
+  for (const send of takeDurable(node.heldSends, node.durableWrite)) sendAll(world, node.id, send);
 }

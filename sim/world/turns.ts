@@ -15,7 +15,7 @@ import { bootRecords, enqueueWrite, readRecord } from './disk.js';
 import { pushEvent } from './event-queue.js';
 import { countEffect } from './fault-effects.js';
 import { armTimer, restartClock } from './node-clocks.js';
-import { sendDurable, sendMessage } from './sending.js';
+import { sendDurable, sendAll } from './sending.js';
 import { callAt, nodeOf, NOTHING, PropertyBroken, type SimNode, type World } from './state.js';
 
 const NOT_BUGGIFIED: readonly string[] = [];
@@ -132,7 +132,7 @@ function perform<S, M, Q, A, D>(
     switch (effect.type) {
       case 'Send':
         if ((effect.after ?? 0) > node.durableWrite) node.heldSends.push(effect);
-        else for (const message of effect.messages) sendMessage(world, node.id, effect.to, message);
+        else sendAll(world, node.id, effect);
         break;
       case 'Persist':
         enqueueWrite(node.disk, effect);

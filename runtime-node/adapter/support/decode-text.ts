@@ -36,13 +36,23 @@ export function decoderFor(first: Uint8Array, fatal = true): (piece: Uint8Array,
     try {
       return decoder.decode(piece, { stream: !isLast });
     } catch (error) {
-      throw new Error(
-        `it is no text in ${encoding.toUpperCase()}. Save it as UTF-8 ("iconv -f WINDOWS-1252 -t UTF-8" does that for ` +
-          'files of older Windows programs)',
-        { cause: error },
-      );
+      throw new Error(whyNoText(first, encoding), { cause: error });
     }
   };
+}
+
+const GZIP = [0x1f, 0x8b];
+/** Text in an encoding of single bytes has no control characters below the tab. Binary formats have some among their first bytes. */
+const [TAB, BYTES_TO_TELL] = [9, 512];
+
+function whyNoText(first: Uint8Array, encoding: string): string {
+  if (GZIP.every((byte, i) => first[i] === byte)) return 'it is compressed with gzip. Unpack it first, with "gunzip FILE"';
+  if (encoding === 'utf-8' && first.subarray(0, BYTES_TO_TELL).some((byte) => byte < TAB))
+    return 'it is a binary file, and no text. Check that you have named the right file';
+  return (
+    `it is no text in ${encoding.toUpperCase()}. Save it as UTF-8 ("iconv -f WINDOWS-1252 -t UTF-8" does that for ` +
+    'files of older Windows programs)'
+  );
 }
 
 export function encodingOf(first: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {

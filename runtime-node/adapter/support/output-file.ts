@@ -3,7 +3,8 @@
  * `test/project/writers.test.ts` lists the other code that may write a file.
  */
 
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { hidden } from './hiding.js';
 import { prepareOwnFolder } from './ignored-folder.js';
 
@@ -20,5 +21,7 @@ export function writeOutput(
   { isNew = false, wrap = String }: OutputOptions = {},
 ): void {
   prepareOwnFolder(file);
+  if (!existsSync(dirname(file)))
+    throw new Error(`there is no folder ${dirname(file)} for ${file}. Make it first, or give another path`);
   writeFileSync(file, wrap(hidden(text)), { flag: isNew ? 'wx' : 'w' });
 }

@@ -11,7 +11,9 @@ import { checkTextSize, decoderFor, decodeText } from './decode-text.js';
  * @throws Error that names the encoding when it is neither UTF-8 nor UTF-16.
  */
 export function readTextFile(file: string | 0, decode: typeof decodeText = decodeText): string {
-  if (file !== 0) checkTextSize(statSync(file).size);
+  const stats = file === 0 ? undefined : statSync(file);
+  if (stats?.isDirectory() === true) throw new Error('it is a folder. Name a file');
+  checkTextSize(stats?.size ?? 0);
   return decode(readFileSync(file));
 }
 

@@ -45,7 +45,7 @@ export function subjectFrom(name: string, settings: Readonly<Record<string, unkn
         actions as Parameters<typeof traceOf>[1],
       );
       const failure = { property: about, detail: 'found by exploration', atUs: lines.length * 1_000 };
-      return traceText({ about: `exploration: ${about}`, scenario, failure }, lines);
+      return traceText({ about: `exploration: ${about}`, origin: 'exploration', scenario, failure }, lines);
     },
   };
 }

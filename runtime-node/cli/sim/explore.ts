@@ -213,6 +213,7 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
       const failure = { ...breach, atUs: lines.length * 1_000 };
       const header = {
         about: `exploration: ${breach.property}`,
+        origin: 'exploration' as const,
         scenario,
         failure,
         ...sourceFor(traceFile, file),
@@ -254,7 +255,8 @@ async function runExplore(flags: ExploreFlags, command: Command): Promise<number
   if (file !== undefined) writeCounterexample(file, subject, result, steps ?? []);
   const peakMb = Math.round(process.resourceUsage().maxRSS / 1_024);
   const report = { model: subject.name, settings: subject.settings, steps, seconds, peakMb, file };
-  process.stdout.write(flags.json === true ? `${jsonOf(result, report)}\n` : `${textOf(result, report)}\n`);
+  const text = flags.json === true ? jsonOf(result, report, flags.system) : textOf(result, report);
+  process.stdout.write(`${text}\n`);
   return EXIT_CODES[result.verdict];
 }
 
@@ -291,11 +293,13 @@ function writeCounterexample(
   writeOutput(file, text);
 }
 
-function jsonOf(result: ExploreResult<unknown>, { model, settings, steps, seconds, peakMb }: Report): string {
+function jsonOf(result: ExploreResult<unknown>, { model, settings, steps, seconds, peakMb }: Report, systemFile: string | undefined): string {
   return JSON.stringify({
     verdict: result.verdict,
     model,
     settings,
+    // The path is that from the working directory, where the output is usually saved.
+    ...sourceFor('output.json', systemFile),
     states: result.states,
     generated: result.generated,
     depth: result.depth,

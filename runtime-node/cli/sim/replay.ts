@@ -13,7 +13,7 @@ import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { openSession } from '../../../sim/trace/debugger/session.js';
 import { tolerantSubject, withRecordedEvents } from '../../../sim/trace/old-trace.js';
 import { FORMAT_WITHOUT_HASHES, type TraceLine } from '../../../sim/trace/record.js';
-import { parseTrace, walkTrace, type Trace, type Walk } from '../../../sim/trace/replay.js';
+import { doubtAboutEnd, parseTrace, walkTrace, type Trace, type Walk } from '../../../sim/trace/replay.js';
 import type { SystemSubject } from '../../../sim/trace/subject.js';
 import { describeInput, describeNode } from '../../../sim/trace/line-text.js';
 import { buildTimeline, lastLine, type Timeline } from '../../../sim/trace/timeline.js';
@@ -217,6 +217,8 @@ async function openTrace(file: string, named: string | undefined, command: Comma
   const filled = orRefuse(file, command, () => filledInRun(text));
   const stored = filled === text ? marked : parseTrace(filled);
   const { header } = stored;
+  const doubt = doubtAboutEnd(stored);
+  if (doubt !== undefined) process.stderr.write(`${pc.yellow('note:')} ${doubt}\n`);
   try {
     const { abstraction } = formOf(whole).exploring;
     const system = abstraction?.name === header.scenario.system ? abstraction : whole;
@@ -396,6 +398,10 @@ function printText(
   } else if (parted === undefined) {
     const how = header.format === FORMAT_WITHOUT_HASHES ? 'effect for effect' : 'bit for bit';
     print(`${pc.green('matches')}    ${replayed} of ${lines.length} events replayed, ${how}`);
+    if (header.failure !== null && header.origin === undefined && changed !== undefined) {
+      print(`unchecked  a replay runs no checks, and ${changed}`);
+      print(`run again  ${scenarioCommand(open)}`);
+    }
   } else {
     print(`${pc.red('parts')}      at event ${parted.n}, node ${parted.node}: ${parted.how}`);
     const remedy =

@@ -1,7 +1,8 @@
-/** Reads the files that `wavetank view` is given. They are read once, because a running node deletes old parts of its recording. */
+/** Reads the files that `wavetank view` is given. */
 
 import { existsSync, statSync } from 'node:fs';
 import type { GivenFile } from '../../../sim/page/protocol.js';
+import { isRecording } from '../../../sim/recording/format.js';
 import { MAX_FILE_BYTES, requireSmallEnough } from '../../tools/page/limits.js';
 import { readRecording, recordingFiles } from '../../adapter/recorder/files.js';
 
@@ -21,4 +22,18 @@ export function readViewFiles(paths: readonly string[], say: (note: string) => v
       `only the newest ${newest.length} of ${found.length} files fit into the page. Name other files to see an earlier part`,
     );
   return readRecording(found.filter((file) => newest.includes(file)).map(({ name }) => name));
+}
+
+/**
+ * Gives the files as they are now, or as they last were if they are gone. Recordings stay as they were read first, because the
+ * numbers of their steps change while a node runs.
+ */
+export function rereading(first: readonly GivenFile[]): () => readonly GivenFile[] {
+  const names = first.map(({ name }) => name);
+  let files = first;
+  return () => {
+    const areFiles = names.every((name) => statSync(name, { throwIfNoEntry: false })?.isFile() === true);
+    if (areFiles && !first.some(({ bytes }) => isRecording(bytes))) files = readViewFiles(names, () => undefined);
+    return files;
+  };
 }

@@ -2,25 +2,23 @@
 
 import { Command, Option } from 'commander';
 import type { GivenFile } from '../../../sim/page/protocol.js';
-import type { SourceReader } from '../../../sim/page/source.js';
 import { isRecording } from '../../../sim/recording/format.js';
-import { RUNTIME_SYSTEM } from '../../service/modules/trace-source.js';
+import { systemFileOf, type Origin } from '../../service/modules/trace-source.js';
 import { exportedRun, pageWith } from '../../tools/page/exported-page.js';
-import { createSourceReader, type Viewed } from '../../tools/page/source-reader.js';
+import { createSourceReader, traceIn } from '../../tools/page/source-reader.js';
 import { withStoreOnDemand } from '../../tools/page/store-on-demand.js';
+import { startSystemProcess, type SystemProcess } from '../../tools/page/system-process.js';
+import { isBuiltIn, loadViewed, type ViewedCode } from '../../tools/page/system-sessions.js';
 import { createViewServer } from '../../tools/page/view-server.js';
-import { headerIn } from '../../service/sweep/scenario-file.js';
 import { decodeText } from '../../adapter/support/decode-text.js';
 import { listen } from '../../adapter/support/listen.js';
-import { wholeNumber } from '../shared/arguments.js';
+import { seconds, wholeNumber } from '../shared/arguments.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { recordedSystem } from './recording-source.js';
 import { systemFileFor } from './scenario-file.js';
-import { loadRecordedSystem, loadSystem } from '../../tools/systems/load-system.js';
 import { variantOption } from './system-file.js';
-import type { AnySystem } from '../../../sim/system/system.js';
-import { readViewFiles } from './view-files.js';
+import { readViewFiles, rereading } from './view-files.js';
 import { writeOutput } from '../../adapter/support/output-file.js';
 
 interface ViewFlags {
@@ -29,6 +27,7 @@ interface ViewFlags {
   readonly port?: number;
   readonly export?: string;
   readonly withSource?: boolean;
+  readonly until?: number;
 }
 
 export function viewCommand(): Command {
@@ -44,6 +43,7 @@ export function viewCommand(): Command {
       ),
     )
     .option('--with-source', 'with --export: add the parts of your source that the story shows')
+    .option('--until <seconds>', 'of a recording: the shown part ends this long after its beginning', seconds('--until'))
     .addHelpText(
       'after',
       `
@@ -81,66 +81,70 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
     );
   const files = await orRefuse(() => readViewFiles(paths, (note) => process.stderr.write(`note: ${note}\n`)));
   const isRecorded = files.some(({ bytes }) => isRecording(bytes));
-  const code = isRecorded
-    ? await orRefuse(() => recordedSystem(files, flags.system).systemFile)
-    : (flags.system ?? systemFileFor(paths[0], undefined, command).system);
-  const system =
-    code === undefined
+  if (flags.until !== undefined && !isRecorded) refuseArguments(command, '--until needs a recording');
+  const untilUs = flags.until && Math.round(flags.until * 1_000_000);
+  const systemFile = await orRefuse(() =>
+    isRecorded
+      ? recordedSystem(files, flags.system).systemFile
+      : (flags.system ?? systemFileFor(paths[0], undefined, command).system ?? exploredSystemFile(files)),
+  );
+  const code: ViewedCode | undefined =
+    systemFile === undefined
       ? undefined
-      : await orRefuse(() =>
-          isRecorded ? loadRecordedSystem(code) : loadSystem(code, undefined, undefined, flags.variant),
-        );
-  const { export: file } = flags;
-  const wantsSource =
-    code !== undefined && code !== RUNTIME_SYSTEM && (file === undefined || flags.withSource === true);
-  const isNamedByUser = flags.system !== undefined;
-  const reader = wantsSource
-    ? await orRefuse(() => createSourceReader({ systemFile: code, isNamedByUser, trace: traceIn(files) }))
-    : undefined;
-  const why = wantsSource
-    ? `${code} is outside the project of this folder. Name it with --system FILE`
+      : { systemFile, isNamedByUser: flags.system !== undefined, isRecorded, variant: flags.variant, paths };
+  const isOwn = code !== undefined && !isBuiltIn(code);
+  const why = isOwn
+    ? `${systemFile} is outside the project of this folder. Name it with --system FILE`
     : 'the run is not of a system of your own';
+  const { export: file } = flags;
+  if (file === undefined) {
+    const running = code && (await orRefuse(() => startSystemProcess(code)));
+    if (isOwn && running?.hasSource === false) process.stderr.write(`note: the page shows no source, because ${why}\n`);
+    return servePage(files, running, flags.port, command, untilUs === undefined ? '' : `#until=${untilUs}`);
+  }
+  const system = code && (await orRefuse(() => loadViewed(code)));
+  const reader =
+    isOwn && flags.withSource === true
+      ? await orRefuse(() => createSourceReader({ ...code, trace: traceIn(files) }))
+      : undefined;
   if (reader === undefined && flags.withSource === true)
     refuseArguments(command, `--with-source finds no source, because ${why}`);
-  if (reader === undefined && wantsSource)
-    process.stderr.write(`note: the page shows no source, because ${why}\n`);
-  if (file === undefined) return servePage(files, system, flags.port, command, '', reader);
   const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
-  await orRefuse(async () =>
-    writeOutput(file, await withStoreOnDemand((store) => exportedRun(files, system, store, warn, reader)), {
-      wrap: pageWith,
-    }),
-  );
+  await orRefuse(async () => {
+    const json = await withStoreOnDemand((store) => exportedRun(files, system, store, { warn, reader, untilUs }));
+    writeOutput(file, json, { wrap: pageWith });
+  });
   const source = reader === undefined ? '' : ' It holds parts of your source.';
   process.stdout.write(
     `Wrote ${file}. It opens in a browser, and needs no network and none of your code.${source}\n`,
   );
 }
 
-/** A file that is no trace, or is damaged, gives undefined. The page reports a damaged one. */
-function traceIn([first]: readonly GivenFile[]): Viewed['trace'] {
-  if (first === undefined || isRecording(first.bytes)) return undefined;
+/** The file of the system that the output of `explore --json` names. The page reports any other content. */
+function exploredSystemFile([first]: readonly GivenFile[]): string | undefined {
+  if (first === undefined) return undefined;
+  let output: { readonly model?: unknown; readonly source?: Origin['source'] } | null;
   try {
-    const header = headerIn(decodeText(first.bytes));
-    return header && { file: first.name, source: header.source ?? undefined };
+    output = JSON.parse(decodeText(first.bytes)) as typeof output;
   } catch {
     return undefined;
   }
+  if (typeof output?.model !== 'string' || typeof output.source?.file !== 'string') return undefined;
+  return systemFileOf(first.name, { scenario: { system: output.model }, source: output.source });
 }
 
 /** Serves the page until a signal stops the process, and prints its address. */
 export async function servePage(
   files: readonly GivenFile[],
-  system: AnySystem | undefined,
+  system: SystemProcess | undefined,
   wantedPort: number | undefined,
   command: Command,
   fragment: string = '',
-  reader?: SourceReader,
 ): Promise<void> {
   try {
     const address = { host: '127.0.0.1', port: wantedPort ?? 0 };
     const { host, port } = await listen(
-      createViewServer(files, system, reader),
+      createViewServer(rereading(files), system),
       address,
       'the page',
       '--port',

@@ -20,6 +20,8 @@ export interface PageRequest {
 export interface Reply {
   readonly frame?: Frame;
   readonly moveTo?: Position | undefined;
+  /** After `Open`: the node to select. */
+  readonly node?: number | undefined;
   readonly saved?: string;
   readonly error?: string;
 }
@@ -37,12 +39,13 @@ export function createDriver(
   const decode: typeof decodeText =
     own === undefined ? decodeText : (bytes) => filledInRun(decodeText(bytes));
   let progress: string | undefined;
+  let hasReport = false;
   const answer = ({ command, view, isIdle }: PageRequest, store: () => StoreViews): Reply => {
     if (command?.type === 'Open') session = openSession(command, decode, store, own, gallery, reader);
     if (session === undefined) throw new Error('Nothing is open. Load the page again.');
     if (command?.type === 'Save')
       return { saved: hidden(`${JSON.stringify(session.scenario(), null, 2)}\n`) };
-    const moveTo = command?.type === 'Open' ? session.start : command && session.handle(command);
+    let moveTo = command?.type === 'Open' ? session.start : command && session.handle(command);
     const position = moveTo ?? view.position;
     const endsAt = performance.now() + WORK_MS;
     let isReached: boolean;
@@ -53,7 +56,15 @@ export function createDriver(
       progress = session.work();
       if (progress === undefined || performance.now() >= endsAt) break;
     }
-    return { moveTo, frame: { ...session.picture({ ...view, position }), isReached, progress } };
+    let picture = session.picture({ ...view, position });
+    // The failure of a recording is found in the background. A user who still looks at the beginning is taken there.
+    if (isIdle && !hasReport && picture.run?.report !== undefined && picture.atUs === 0) {
+      moveTo = session.start;
+      picture = session.picture({ ...view, position: moveTo });
+    }
+    hasReport = picture.run?.report !== undefined;
+    const node = command?.type === 'Open' ? session.firstNode : undefined;
+    return { moveTo, node, frame: { ...picture, isReached, progress } };
   };
   return (question, store) => {
     try {

@@ -64,6 +64,17 @@ export function lineOfFunction(code: object, isOwn: (file: string) => boolean): 
   });
 }
 
+/** The files of the scripts that this process has compiled, without those of Wavetank. */
+export function compiledFiles(): readonly string[] {
+  const files = new Set<string>();
+  const note = (file: string): boolean => {
+    files.add(file);
+    return false;
+  };
+  withScripts(note, () => undefined);
+  return [...files];
+}
+
 function withScripts<Result>(
   isOwn: (file: string) => boolean,
   work: (session: Session, scripts: ReadonlyMap<string, LineOf>) => Result,

@@ -5,6 +5,7 @@ import { briefFor } from '../../system/plain-subject.js';
 import type { AnyEffect, AnyEvent } from '../../trace/any-machine.js';
 import { BARE, briefEffect, briefEvent, briefMessage } from '../../trace/brief-words.js';
 import type { Moment } from '../../trace/subject.js';
+import { withoutFolders } from '../../world/place.js';
 import { drawingOf } from '../cluster-picture.js';
 import { clip, summaryOf } from '../details.js';
 import { evidenceOf, keyOfStep, momentsOfStory } from '../evidence.js';
@@ -20,7 +21,7 @@ import {
 } from './format.js';
 import { createPool } from './value-pool.js';
 
-const SMALLER = 'Make the run smaller with "wavetank shrink".';
+export class ExportTooLarge extends Error {}
 
 /**
  * @param reader given only if the user has asked for the source in the file.
@@ -34,7 +35,9 @@ export function exportRun(
   const { record } = run;
   const { trace, subject, nodes, moments } = record.timeline;
   const refuse = (limit: string): never => {
-    throw new Error(`Cannot export ${title}: an exported run has up to ${limit}. ${SMALLER}`);
+    const canShrink = origin !== undefined && record.failure !== undefined;
+    const remedy = canShrink ? 'Make the run smaller with "wavetank shrink".' : 'Share the file itself.';
+    throw new ExportTooLarge(`Cannot export ${title}: an exported run has up to ${limit}. ${remedy}`);
   };
   do if (trace.lines.length > MAX_EXPORTED_EVENTS) refuse(`${MAX_EXPORTED_EVENTS} steps`);
   while (run.work() !== undefined);
@@ -80,9 +83,11 @@ export function exportRun(
       drawing: drawingOf(subject, state, group, node),
     })),
   });
+  const { isFromClient } = formOfSubject(subject);
   const bare = ({ line, after, events, effects }: Moment): ExportedMoment => ({
     events: events.map((event, i) => ({
       ...bareEvent(event, after),
+      ...(event.type === 'RequestReceived' && isFromClient?.(event) === false && { isInternal: true }),
       words: briefEvent(subject, event, briefFor(after, false), 'saw' in line ? line.saw[i] : ''),
     })),
     effects: effects.map((effect, i) => ({
@@ -97,8 +102,8 @@ export function exportRun(
     }),
   });
 
-  const { notes, verdict, failure, endUs } = record;
   const known = accountOfRun(run, origin?.system, false);
+  const { notes, verdict, failure, doubt, endUs } = record;
   const account = known && {
     report: known.report,
     start: known.start,
@@ -106,9 +111,10 @@ export function exportRun(
     steps: known.steps.map(({ again: _, ...step }) => ({ ...step, content: pool.add(step.content()) })),
   };
   const found = evidenceOf(record, known, reader);
-  const story = momentsOfStory(record, known);
+  const story = momentsOfStory(record, known, 'all rows');
   const evidence = found && {
     failureSource: found.failureSource(),
+    hasSource: reader !== undefined,
     rows: story.map((at) => ({
       key: keyOfStep(known ?? {}, at),
       label: at.request,
@@ -123,6 +129,7 @@ export function exportRun(
     notes,
     verdict,
     failure,
+    doubt,
     account,
     evidence,
     form,
@@ -133,7 +140,8 @@ export function exportRun(
     trace,
     moments: moments.map(bare),
   };
-  const text = JSON.stringify({ ...told, messages, pool: pool.entries } satisfies ExportedRun);
+  const text = JSON.stringify({ ...told, messages, pool: pool.entries } satisfies ExportedRun, (_, value: unknown) =>
+    typeof value === 'string' ? withoutFolders(value) : value);
   spend(sizeInPage(text) - spent);
   return text;
 }

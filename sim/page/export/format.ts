@@ -9,7 +9,7 @@ import type { Trace } from '../../trace/replay.js';
 import type { Moment } from '../../trace/subject.js';
 import type { Failure } from '../../world/state.js';
 import type { Account, UserStep } from '../account.js';
-import type { FailureSource } from '../protocol.js';
+import type { Doubt, FailureSource } from '../protocol.js';
 import type { PoolEntry, Pooled } from './value-pool.js';
 
 export const MAX_EXPORTED_EVENTS = 20_000;
@@ -20,6 +20,7 @@ export interface ExportedRun {
   readonly notes: readonly string[];
   readonly verdict: string | undefined;
   readonly failure: Failure | undefined;
+  readonly doubt: Doubt | undefined;
   readonly account: ExportedAccount | undefined;
   readonly evidence: ExportedEvidence | undefined;
   /** The name of the form. */
@@ -42,6 +43,7 @@ export interface ExportedAccount extends Omit<Account, 'steps' | 'run'> {
 /** The evidence for the rows of the story. It has source only if the user has asked for that. */
 export interface ExportedEvidence {
   readonly failureSource: FailureSource | undefined;
+  readonly hasSource: boolean;
   readonly rows: readonly {
     /** As `keyOfStep` gives it. */
     readonly key: string;

@@ -4,6 +4,7 @@ import { REPLICATED_FORM } from '../../replicated/form.js';
 import { ENTITIES_FORM } from '../../store/entities/form.js';
 import type { RequestStory } from '../../story/request.js';
 import { PLAIN_FORM } from '../../system/form-of.js';
+import type { Form } from '../../system/forms.js';
 import { HOSTS_FORM } from '../../system/hosts-form.js';
 import { MACHINE_FORM } from '../../system/machine-form.js';
 import { plainSubject } from '../../system/plain-subject.js';
@@ -40,6 +41,7 @@ export function openExported(text: string): Opened {
     notes,
     verdict,
     failure,
+    doubt,
     endUs,
   } = parse(text);
   const { valueOf, unfold } = readPool(pool);
@@ -52,9 +54,10 @@ export function openExported(text: string): Opened {
   const machineOf = (): never => {
     throw new Error('an exported run has no code to replay');
   };
+  const ownForm: Form = { ...(FORMS.find(({ name }) => name === form) ?? PLAIN_FORM), isFromClient: (event) => !('isInternal' in event) };
   const subject: SystemSubject = {
     ...plainSubject({ machineOf, leads: (state, group) => partOf(state, group)?.leads === true }),
-    form: FORMS.find(({ name }) => name === form) ?? PLAIN_FORM,
+    form: ownForm,
     names,
     roles,
     nodes,
@@ -82,7 +85,7 @@ export function openExported(text: string): Opened {
     record.add({ line, before: stateAt(record.timeline, line.node, line.n), after: state, events, effects });
   });
   record.index(Infinity);
-  Object.assign(record, { isOver: true, verdict, failure, endUs });
+  Object.assign(record, { isOver: true, verdict, failure, doubt, endUs });
   record.notes.push(...notes);
   const steps = (account?.steps ?? []).map((step) => ({
     ...step,
@@ -99,7 +102,7 @@ export function openExported(text: string): Opened {
   };
   const evidence: Evidence | undefined = stored && {
     failureSource: () => stored.failureSource,
-    sourcesAt: (at, request) => valueAt('sources', at, request) as readonly Excerpt[] | undefined,
+    sourcesAt: (at, request) => (valueAt('sources', at, request) as readonly Excerpt[] | undefined) ?? (stored.hasSource ? [] : undefined),
     requestAt: (at, request) => valueAt('request', at, request) as RequestStory | undefined,
   };
   return {

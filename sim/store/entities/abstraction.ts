@@ -14,16 +14,23 @@ import type { HostEffect, Machine } from '../../../core/machine/machine.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
 import { beyondBound, skippedCheck } from '../../explore/system-checks.js';
+import { changesIn } from '../../story/changes.js';
 import type { CheckRunner } from '../../system/check-runner.js';
 import { namesIn } from '../../system/checks.js';
 import { AUTHORED } from '../../world/authored.js';
 import { defineSystem } from '../../system/define.js';
+import type { Form } from '../../system/forms.js';
+import type { NarratedCall } from '../../system/narration.js';
+import { subjectOf, unfold } from '../../system/plain-subject.js';
 import type { HintedSystem } from '../../system/system.js';
+import { show } from '../../trace/show.js';
+import type { Moment } from '../../trace/subject.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { failureBy, PropertyBroken, type Failure } from '../../world/state.js';
 import type { WorldChecks } from './application.js';
 import { allowsMessage } from './caller-rules.js';
 import { drawCaller } from './callers.js';
+import { ENTITIES_FORM } from './form.js';
 import {
   checkInvariants,
   drawMessage,
@@ -107,8 +114,10 @@ export function entityAbstraction(
       state: ({ entity, record }) => showEncoded(entities[entity] as Entity, record.state, 600),
     },
   });
+  const form: Form = { ...ENTITIES_FORM, isFromClient: () => false, narrate: (moment) => narrate(entities, moment, options) };
   return {
     ...system,
+    subject: { ...subjectOf(system), form },
     machinesCheckedBy: (runner, scenario) =>
       entityAbstraction(name, all, { ...options, runner }).machineOf(scenario),
     leftOutOfExploration({ entity }) {
@@ -190,6 +199,30 @@ function handle(
     record: { ...NO_ENTITY_RECORD, version, state, timers, timersSet, now, ...(journal && { journal }) },
     broken,
   };
+}
+
+/** The explorer gives a node one event in each turn. */
+function narrate(entities: readonly Entity[], moment: Moment, options: Options): readonly NarratedCall[] {
+  const [event] = moment.events;
+  const [before, after] = [moment.before as Alone, moment.after as Alone];
+  if (event?.type !== 'MessageReceived' || after.allowed === before.allowed) return [];
+  const entity = entities[before.entity] as Entity;
+  const mail = event.message as Mail;
+  const timer = before.record.timers.find(({ number }) => number === mail.timer);
+  const stateIn = ({ record }: Alone): unknown => {
+    const decoded = record.state === null ? undefined : entity.codec.decode(record.state);
+    return decoded?.ok === true ? decoded.value : entity.initial;
+  };
+  const changes = (): readonly string[] =>
+    changesIn(stateIn(before), stateIn(after), unfold, show).map((change) => change.text());
+  return [
+    {
+      who: entity.name,
+      parts: () => [`gets ${mail.text}`, ...changes()],
+      states: () => ({ before: stateIn(before), after: stateIn(after) }),
+      again: () => handle(entity, before.record, mail, timer, options),
+    },
+  ];
 }
 
 function alone(

@@ -71,7 +71,7 @@ describe('a trace', () => {
 
     const { notes, run } = endOf(
       formatTrace(
-        { version: '1', about: 'exploration: x', scenario: way.scenario, failure: null },
+        { version: '1', about: '', origin: 'exploration', scenario: way.scenario, failure: null },
         way.lines,
       ),
     );

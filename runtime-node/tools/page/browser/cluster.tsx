@@ -233,8 +233,8 @@ function between([x1, y1]: Point, [x2, y2]: Point, progress: number, radius: num
   return [x1 + dx * way - dy * 6, y1 + dy * way + dx * 6];
 }
 
-export function kindOf({ type, arrives, isWaiting, from, to }: Flight): string {
-  if (isWaiting === true) return 'waiting';
+export function kindOf({ type, arrives, isWaiting, isUnknown, from, to }: Flight): string {
+  if (isWaiting === true || isUnknown === true) return 'waiting';
   if (!arrives) return 'lost';
   if (from === 0 || to === 0) return 'client';
   return type.includes('Vote') ? 'vote' : type.startsWith('Heartbeat') ? 'beat' : 'data';

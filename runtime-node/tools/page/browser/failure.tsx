@@ -75,7 +75,7 @@ export function FailurePanels({ frame, run, failure }: Failed): VNode {
 /** It shows all of the check's text, because the rest of the page is read against it. */
 function BrokenPanel({
   frame,
-  run: { report, probability, controls, times, failureSource },
+  run: { report, probability, controls, times, failureSource, doubt },
   failure,
 }: Failed): VNode {
   const { size, conditions = [], detail = [failure.detail.slice(0, MAX_CHARACTERS)] } = report ?? {};
@@ -91,20 +91,21 @@ function BrokenPanel({
     </section>
   );
   return (
-    <Panel title={`Broken: ${failure.property.slice(0, MAX_CHARACTERS)}`} kind="failure">
+    <Panel title={`${doubt?.label ?? 'Broken'}: ${failure.property.slice(0, MAX_CHARACTERS)}`} kind="failure">
       <div class="row">
         {whole.length > detail.length && (
           <button aria-pressed={showsWhole} onClick={() => setShowsWhole(!showsWhole)}>
             Show the whole text
           </button>
         )}
-        <button onClick={() => goTo({})}>Go to the failure</button>
+        <button onClick={() => goTo(failure.atUs < frame.endUs ? { atUs: failure.atUs } : {})}>Go to the failure</button>
         {controls && probability === undefined && (
           <button onClick={() => void send({ type: 'Estimate' })}>Estimate its probability over time</button>
         )}
       </div>
       <div class="finding">
         <div>
+          {doubt && <p class="changed doubt">{doubt.text}</p>}
           {text !== '' && <pre>{text}</pre>}
           <div class="faint">{[`At ${times[failure.atUs]}`, size ?? [], conditions].flat().join(' · ')}</div>
           {report === undefined && frame.notes.map((note) => <p class="note changed">{note}</p>)}

@@ -33,6 +33,19 @@ export async function servedFiles(): Promise<readonly File[]> {
   return Promise.all(names.map((name, place) => download(`files/${place}`, name)));
 }
 
+/** Whether those files have changed since this tab last loaded the page. */
+export async function areServedFilesNew(): Promise<boolean> {
+  try {
+    const before = sessionStorage.getItem('served');
+    const now = await (await download('version')).text();
+    sessionStorage.setItem('served', now);
+    return before !== null && before !== now;
+  } catch {
+    // The browser may forbid the storage. The page reports a silent server when it loads the files.
+    return false;
+  }
+}
+
 export function save(name: string, text: string): void {
   const href = URL.createObjectURL(new Blob([text], { type: 'application/json' }));
   Object.assign(document.createElement('a'), { href, download: name }).click();

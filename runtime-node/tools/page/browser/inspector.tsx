@@ -10,7 +10,7 @@ import { look } from './player.js';
 import { labelOf, memberOf, words } from './words.js';
 
 export function StepPanel({
-  step: { node, input, effects, changes, chain },
+  step: { node, input, effects, changes, chain, hasUnknownSender },
   n,
 }: {
   readonly step: StepDetails;
@@ -33,6 +33,7 @@ export function StepPanel({
               </li>
             ))}
           </ul>
+          {hasUnknownSender && <p class="faint">The step that sent one of these messages is not known.</p>}
         </div>
       </div>
     </Panel>
@@ -51,13 +52,13 @@ export function FlightsPanel({
       <Scrolls title="Messages" kind="short">
         <ul>
           {flights.map((flight) => {
-            const { from, to, text, arrives, isWaiting } = flight;
+            const { from, to, text, arrives, isWaiting, isUnknown } = flight;
             return (
               <li>
                 <i class={`flight ${kindOf(flight)}`} />
                 <span>
                   {labelOf(from)} → {labelOf(to)}: {text}
-                  {arrives ? '' : isWaiting ? ' (waits)' : ' (never arrives)'}
+                  {arrives ? '' : isWaiting ? ' (waits)' : isUnknown ? ' (arrival not known)' : ' (never arrives)'}
                 </span>
                 {canLose && arrives && from !== 0 && (
                   <button

@@ -30,7 +30,7 @@ export function DiagramLegend(): VNode {
       {dot('event', line)}
       {hasRoles && dot('event lead', 'on a leader')}
       {stroke('arrow', 'message')}
-      {stroke('arrow pending', 'on its way')}
+      {stroke('arrow pending', 'on its way, or not known')}
       {stroke('cause', `cause of this ${line}`)}
       <span>Red: down or lost</span>
     </div>

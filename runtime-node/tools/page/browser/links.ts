@@ -36,7 +36,7 @@ async function open(link: URLSearchParams, files: readonly File[]): Promise<void
     const actions = actionsIn(link);
     const source = await sourceOf(link, files);
     if (mine !== openings) return;
-    const { error, moveTo = {} } = await send({ type: 'Open', source, actions });
+    const { error, moveTo = {}, node = FIRST_VIEW.node } = await send({ type: 'Open', source, actions });
     if (mine !== openings) return;
     if (error !== undefined) throw new Error(error);
     chosen = files;
@@ -45,7 +45,7 @@ async function open(link: URLSearchParams, files: readonly File[]): Promise<void
     const position = hasMoment
       ? { ...(n !== undefined && { n }), ...(atUs !== undefined && { atUs }) }
       : moveTo;
-    look({ ...FIRST_VIEW, ...selected, position });
+    look({ ...FIRST_VIEW, node, ...selected, position });
     pollReports(source.type === 'Live');
     if (
       source.type === 'Playground' &&
@@ -66,6 +66,7 @@ async function sourceOf(link: URLSearchParams, files: readonly File[]): Promise<
   const withFiles = async (given: readonly File[]): Promise<Source> => ({
     type: 'Files',
     files: await readFiles(given),
+    window: { untilUs: numbersIn(link, ['until']).until },
   });
   const [lesson, bug, name] = [link.get('lesson'), link.get('bug'), link.get('name')];
   if (lesson !== null) return { type: 'Lesson', id: lesson };

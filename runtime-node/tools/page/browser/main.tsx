@@ -2,6 +2,8 @@
 
 import { render } from 'preact';
 import { App } from './app.js';
+import { SERVED_BY } from './connection.js';
+import { areServedFilesNew } from './files.js';
 import { onKey } from './keys.js';
 import { openAddress, openChosen, updateAddressSoon } from './links.js';
 import { onChange, player } from './player.js';
@@ -17,4 +19,6 @@ addEventListener('drop', (event) => {
   event.preventDefault();
   void openChosen([...(event.dataTransfer?.files ?? [])]);
 });
-void openAddress(location.href);
+// The address of an earlier trace points to a moment that means nothing in a new one.
+if (SERVED_BY !== 'view' && SERVED_BY !== 'system') void openAddress(location.href);
+else void areServedFilesNew().then((areNew) => openAddress(areNew ? location.origin : location.href));

@@ -89,7 +89,7 @@ it('so does a node of a machine', async () => {
 });
 
 it('so does the viewer', async () => {
-  const server = createViewServer([], undefined);
+  const server = createViewServer(() => []);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;

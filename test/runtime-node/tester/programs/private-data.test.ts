@@ -130,7 +130,7 @@ it('an export warns of a .env whose values are not hidden', async () => {
       files,
       system,
       () => STORE_VIEWS,
-      (text) => warnings.push(text),
+      { warn: (text) => warnings.push(text) },
     ),
   );
 
