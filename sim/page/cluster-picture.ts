@@ -169,11 +169,13 @@ function fieldsOf(subject: TraceSubject, state: unknown): readonly (readonly [st
   );
 }
 
-function peerFlights(
-  record: RunRecord,
-  { n, atUs }: Required<Position>,
-): readonly Flight[] {
-  const { timeline, causes: { sent }, waiting, failure } = record;
+function peerFlights(record: RunRecord, { n, atUs }: Required<Position>): readonly Flight[] {
+  const {
+    timeline,
+    causes: { sent },
+    waiting,
+    failure,
+  } = record;
   const { subject } = timeline;
   const flights: Flight[] = [];
   const end = countWhile(sent, (message) => message.n <= n);

@@ -37,8 +37,11 @@ export function stepDetails({ timeline, causes }: RunRecord, n: number): StepDet
       n: link.n,
       text: describeLine(subject, lines[link.n - 1] as TraceLine),
     })),
-    hasUnknownSender: links.some((link) => link.causes.some(({ type }, i) =>
-      type !== 'Sent' && moments[link.n - 1]?.events[i]?.type === 'MessageReceived')),
+    hasUnknownSender: links.some((link) =>
+      link.causes.some(
+        ({ type }, i) => type !== 'Sent' && moments[link.n - 1]?.events[i]?.type === 'MessageReceived',
+      ),
+    ),
   };
 }
 

@@ -35,7 +35,12 @@ export function diagramAround(record: RunRecord, n: number, group: number): Diag
   }
   const upTo = (last: number): number => countWhile(causes.sent, (message) => message.n <= last);
   for (const message of causes.sent.slice(upTo(skipped), upTo(skipped + lines.length)))
-    add(message.n, message.to, message.receipts[0], message.receipts.length === 0 && !mayArrive(record, message));
+    add(
+      message.n,
+      message.to,
+      message.receipts[0],
+      message.receipts.length === 0 && !mayArrive(record, message),
+    );
   return {
     arrows: [...arrows.values()],
     events: lines.map((line) => {

@@ -13,7 +13,9 @@ export const NOT_CHECKED_AGAIN: Doubt = {
 /** Undefined if the new run of the trace's scenario has the same steps, and breaks the same property. */
 export function doubtAfter(again: Trace, { header, lines }: Trace, recorded: Failure): Doubt | undefined {
   const { failure } = again.header;
-  const beginsAlike = lines.every(({ at, node }, i) => at === again.lines[i]?.at && node === again.lines[i].node);
+  const beginsAlike = lines.every(
+    ({ at, node }, i) => at === again.lines[i]?.at && node === again.lines[i].node,
+  );
   const isSameFailure = beginsAlike && failure?.property === recorded.property;
   if (isSameFailure && again.lines.length === lines.length) return undefined;
   if (isSameFailure && header.lineCount === undefined && failure.atUs === recorded.atUs)
@@ -21,7 +23,8 @@ export function doubtAfter(again: Trace, { header, lines }: Trace, recorded: Fai
       label: 'Recorded as broken',
       text: `The file ends before the failure, after ${lines.length} of ${again.lines.length} steps. It was cut off.`,
     };
-  const outcome = failure === null ? 'passes' : `breaks "${failure.property}" after ${again.lines.length} steps`;
+  const outcome =
+    failure === null ? 'passes' : `breaks "${failure.property}" after ${again.lines.length} steps`;
   if (beginsAlike && failure === null)
     return { label: 'No longer broken', text: 'With the current code, the same steps pass the check.' };
   return {

@@ -26,7 +26,8 @@ export function exploredTraceRun(trace: Trace<Scenario>, system: AnySystem): Run
   const { scenario, failure } = trace.header;
   const run = replayedRun(trace, subjectOf(system, scenario));
   run.record.check = failure
-    ? (formOf(system).checkOf?.(failure.property) ?? system.properties?.find(({ name }) => name === failure.property)?.holds)
+    ? (formOf(system).checkOf?.(failure.property) ??
+      system.properties?.find(({ name }) => name === failure.property)?.holds)
     : undefined;
   return run;
 }
@@ -57,12 +58,15 @@ export function exploredSystemRun({ settings, steps }: Schedule, given: AnySyste
       about: '',
       origin: 'exploration',
       scenario,
-      failure: breach === undefined ? null : { ...breach, atUs: lines.length * 1_000 },
+      failure: breach === undefined ? null : { ...breach, atUs: lines.at(-1)?.at ?? 0 },
     };
     const run = exploredTraceRun({ header, lines }, system);
     if (stuck !== undefined)
-      run.record.notes.push(`Step ${actions.length + 1} cannot be taken with this version of the code: ${stuck.step}`);
-    else if (breach === undefined) run.record.notes.push('With this version of the code nothing is broken at the end.');
+      run.record.notes.push(
+        `Step ${actions.length + 1} cannot be taken with this version of the code: ${stuck.step}`,
+      );
+    else if (breach === undefined)
+      run.record.notes.push('With this version of the code nothing is broken at the end.');
     return run;
   });
 }

@@ -14,7 +14,10 @@ export function isUnrecorded(timeline: Timeline, node: number, n: number): boole
 }
 
 /** For a message without a receipt: whether it may have arrived unseen, or could still arrive where the known part of the run ends. */
-export function mayArrive({ timeline, causes, endUs, waiting }: RunRecord, { n, from, to, isUncertain }: Sent): boolean {
+export function mayArrive(
+  { timeline, causes, endUs, waiting }: RunRecord,
+  { n, from, to, isUncertain }: Sent,
+): boolean {
   const { lines, header } = timeline.trace;
   const sentUs = lines[n - 1]?.at ?? 0;
   if (isUncertain || header.origin === 'exploration') return true;

@@ -71,11 +71,7 @@ export function openFiles(
   }
 }
 
-function recordedRun(
-  files: readonly GivenFile[],
-  options: RecordingOptions,
-  store: () => StoreFiles,
-): Run {
+function recordedRun(files: readonly GivenFile[], options: RecordingOptions, store: () => StoreFiles): Run {
   const { trace, subject, notes, verified } =
     openRecordingOfMachines(files, options) ?? store().openRecording(files, options);
   const run = replayedRun(trace, subject, verified !== null);
@@ -112,7 +108,11 @@ function openTrace(
   if (origin !== undefined && origin !== 'exploration')
     throw new Error('its first line is damaged; was the file changed?');
 
-  const system = systemNamed(scenario.system, origin === undefined ? systems : systems.map(exploredIn), store);
+  const system = systemNamed(
+    scenario.system,
+    origin === undefined ? systems : systems.map(exploredIn),
+    store,
+  );
   if (system === undefined) {
     const run = replayedRun(migrateTrace(trace, undefined), undefined);
     run.record.notes.push(`Only the steps are shown, and no states: ${needsCode(scenario.system)}`);

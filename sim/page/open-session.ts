@@ -78,7 +78,13 @@ export function openSession(
     const systems = [...(own === undefined ? [] : [own]), ...new Set(runnable.map(({ system }) => system))];
     const opened =
       bug === undefined
-        ? openFiles(source.type === 'Files' ? source.files : [], systems, decode, store, source.type === 'Files' ? source.window : {})
+        ? openFiles(
+            source.type === 'Files' ? source.files : [],
+            systems,
+            decode,
+            store,
+            source.type === 'Files' ? source.window : {},
+          )
         : openBug(bug);
     const branches = createBranches(opened, false);
     const { record } = branches.shown.run;
@@ -89,7 +95,8 @@ export function openSession(
     const notes = notesOf(opened, runnable);
     const start = (): Position =>
       actions === undefined
-        ? (startOfStory(opened, notes !== undefined) ?? (isOver && record.failure === undefined ? { atUs: 0 } : {}))
+        ? (startOfStory(opened, notes !== undefined) ??
+          (isOver && record.failure === undefined ? { atUs: 0 } : {}))
         : {};
     return runSession(branches, start, undefined, readerFor(opened), notes);
   }
@@ -126,7 +133,8 @@ function startOfStory({ run, origin }: Opened, isOfGallery: boolean): Position |
   const { failure, timeline } = run.record;
   const { header, lines } = timeline.trace;
   // The states of a recording are computed when it is opened.
-  const isShortFailure = failure !== undefined && (lines.length <= SHORT_RUN_LINES || header.origin === 'recording');
+  const isShortFailure =
+    failure !== undefined && (lines.length <= SHORT_RUN_LINES || header.origin === 'recording');
   if (origin?.scenario.schedule === undefined && !isShortFailure) return undefined;
   while (run.approach({}));
   return accountOfRun(run, origin?.system, isOfGallery)?.start;
@@ -147,8 +155,9 @@ function runSession(
       return start();
     },
     get firstNode() {
-      const { header, lines } = branches.shown.run.record.timeline.trace;
-      return header.origin === 'recording' ? lines[0]?.node : undefined;
+      const { nodes, trace } = branches.shown.run.record.timeline;
+      if (trace.header.origin !== 'recording') return undefined;
+      return nodes.find((node) => trace.lines.some((line) => line.node === node));
     },
     handle(command) {
       switch (command.type) {

@@ -23,7 +23,8 @@ const WITHOUT_CODE = plainSubject({
 const SLICE = 100;
 /** A check decodes the whole state. */
 const CHECKED_AT_ONCE = 20;
-const BROKEN_BEFORE = 'It was already broken before this command. "wavetank view --until SECONDS" shows an earlier part.';
+const BROKEN_BEFORE =
+  'It was already broken before this command. "wavetank view --until SECONDS" shows an earlier part.';
 /** The number of events after a position that are replayed with it, to learn when its messages arrive. */
 const LOOKAHEAD = 300;
 
@@ -102,7 +103,9 @@ export function replayedRun(
       isDone = true;
       record.notes.push(
         parted === undefined
-          ? [`The replay matches the record in all ${lines.length} steps.`, record.changed ?? []].flat().join(' ')
+          ? [`The replay matches the record in all ${lines.length} steps.`, record.changed ?? []]
+              .flat()
+              .join(' ')
           : describeParting(record, parted),
       );
       return undefined;
@@ -114,7 +117,8 @@ function describeParting({ timeline, changed }: RunRecord, { n, node, how }: Par
   const remedy = {
     recording: 'Open it with the version that recorded it.',
     exploration: 'Run "wavetank explore" again.',
-    simulation: 'To see the run of the current code, write a new trace: "npx wavetank sim --scenario FILE --trace NEW.jsonl".',
+    simulation:
+      'To see the run of the current code, write a new trace: "npx wavetank sim --scenario FILE --trace NEW.jsonl".',
   }[timeline.trace.header.origin ?? 'simulation'];
   return (
     `The replay differs from the record at step ${n}, on ${wordingOf(timeline.subject).member(node)}: ${how}. From there on the page shows no states. ` +

@@ -123,7 +123,15 @@ export function observeRecord(
   const lines: TraceLine[] = [];
   const record = createRecord(
     {
-      header: { wavetank: 'trace', format: TRACE_FORMAT, version: '', about: '', scenario, failure: null, ...(origin && { origin }) },
+      header: {
+        wavetank: 'trace',
+        format: TRACE_FORMAT,
+        version: '',
+        about: '',
+        scenario,
+        failure: null,
+        ...(origin && { origin }),
+      },
       lines,
     },
     subject,

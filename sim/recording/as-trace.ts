@@ -42,7 +42,9 @@ export function asTrace(
           _,
           { played, isTraced, copyForDebugger }: InspectedTurn<AnyEvent> & { readonly played: PlayedTurn },
         ) =>
-          isTraced === true || copyForDebugger !== undefined ? played.traced({ ...(copyForDebugger && { copyForDebugger }) }) : played.step,
+          isTraced === true || copyForDebugger !== undefined
+            ? played.traced({ ...(copyForDebugger && { copyForDebugger }) })
+            : played.step,
       }),
       differenceAt: (line) => playedIn(line)?.difference,
     },
@@ -70,7 +72,14 @@ function rowOf(played: Played, subject: SystemSubject): Row {
 function lineOf(played: Played, subject: SystemSubject, { n, at }: Pick<TraceLine, 'n' | 'at'>): TraceLine {
   const { node, incarnation } = played.segment.header;
   if (played.type === 'End')
-    return { n, at, node, crash: true, says: played.says, ...(played.segment.end === undefined && { isUnrecorded: true }) };
+    return {
+      n,
+      at,
+      node,
+      crash: true,
+      says: played.says,
+      ...(played.segment.end === undefined && { isUnrecorded: true }),
+    };
   const did = played.step.effects.map((effect) => known(subject.describeEffect(effect)));
   if (played.type === 'Start') {
     // Describe the state once, so that a state of the wrong shape throws here, with the file's name, and not later in some tool.

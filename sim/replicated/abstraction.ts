@@ -85,7 +85,9 @@ export function replicatedAbstraction(
       message: (choice) => (choice === '' ? 'a year passes' : shown(readValue(choice))),
       state: ({ state }) => showData(readValue(state), 600),
       draw: ({ state }) => ({
-        facts: Object.fromEntries(Object.entries(readValue(state) as OpenState).map(([name, value]) => [name, shown(value)])),
+        facts: Object.fromEntries(
+          Object.entries(readValue(state) as OpenState).map(([name, value]) => [name, shown(value)]),
+        ),
       }),
     },
   }) as unknown as AnySystem;

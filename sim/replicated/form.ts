@@ -8,7 +8,8 @@ export const REPLICATED_FORM: Form = {
   name: 'replicated',
   messageLines: linesOfCheck,
   isFromClient: (event) =>
-    event.type === 'RequestReceived' && ['command', 'commands', 'read'].some((field) => field in Object(event.request)),
+    event.type === 'RequestReceived' &&
+    ['command', 'commands', 'read'].some((field) => field in Object(event.request)),
   // The rows have the numbers of the nodes' steps, so a count of "steps" would not match them.
   narrationOf: (heard) => ({ ...heard, noun: 'command' }),
 };

@@ -132,9 +132,12 @@ export function replicatedSubject(
     `node ${node}: ${describeNode(state)}`,
     `  state: ${showData(stateOf(state), MAX_STATE_CHARS)}`,
   ];
-  const form: Form = { ...REPLICATED_FORM, callsIn: (moment) => callsIn(code, moment).flatMap(describeCall),
- narrate: (moment) => callsIn(code, moment).map((call) => narratedCall(code, call)),
- checkOf: (property) => invariantNamed(code, property)?.holds };
+  const form: Form = {
+    ...REPLICATED_FORM,
+    callsIn: (moment) => callsIn(code, moment).flatMap(describeCall),
+    narrate: (moment) => callsIn(code, moment).map((call) => narratedCall(code, call)),
+    checkOf: (property) => invariantNamed(code, property)?.holds,
+  };
   return {
     ...plain,
     form,
@@ -159,7 +162,12 @@ export function replicatedSubject(
         const own = codeAt(code, call.version);
         const failure = failureBy(() => void (checks += checkInvariants(own, call)), moment.line.at);
         if (failure !== undefined)
-          return { checks, failure, calls: place + 1, wasBrokenBefore: wasBrokenBefore(own, call, failure.property) };
+          return {
+            checks,
+            failure,
+            calls: place + 1,
+            wasBrokenBefore: wasBrokenBefore(own, call, failure.property),
+          };
       }
       return { checks, failure: undefined };
     },

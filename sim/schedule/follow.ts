@@ -86,7 +86,11 @@ export function followSchedule<S, M, Q, A, D>(
     trial?.messages.set(step.id, message);
     if (sentBy !== step.sentBy || place !== step.place)
       trial?.taken.splice(-1, 1, { ...step, sentBy, place });
-    const event = { type: 'MessageReceived', from: nodeOf(world, step.from).id, message: message as M } as const;
+    const event = {
+      type: 'MessageReceived',
+      from: nodeOf(world, step.from).id,
+      message: message as M,
+    } as const;
     node.receive(withDeparture(event, sent.line), step);
     return true;
   };
@@ -248,7 +252,14 @@ export function followSchedule<S, M, Q, A, D>(
         if (state === undefined) mail.excuse(id, world.nowUs - (linkUs ?? 0));
       for (const { from, to, sent } of mail.owed()) {
         const sentUs = linkUs === undefined ? world.nowUs : sent.sentUs;
-        sendMessage(world, nodeOf(world, from).id, nodeOf(world, to).id, sent.message as M, sent.line, sentUs);
+        sendMessage(
+          world,
+          nodeOf(world, from).id,
+          nodeOf(world, to).id,
+          sent.message as M,
+          sent.line,
+          sentUs,
+        );
       }
       for (const node of nodes) node.release();
       clients?.release();

@@ -11,6 +11,8 @@ import { openWith, type OpenedRecording, type RecordingOptions } from '../record
 import { missingCode, systemPlayer, type Player } from '../recording/player.js';
 import { reading, type RecordingFile, type Segment } from '../recording/segment.js';
 import type { Stored } from '../scenario/migrations/stored.js';
+import { PLAIN_FORM } from '../system/form-of.js';
+import type { Form } from '../system/forms.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
 import { migrateNodeSettings } from './migrations/scenario.js';
@@ -57,6 +59,12 @@ function playerOf(segment: Segment, systems: readonly AnySystem[]): Player {
   }
 }
 
+/** A real host also reports its load and asks for the status, and does both with `admin` requests. */
+const RECORDED_FORM: Form = {
+  ...PLAIN_FORM,
+  isFromClient: (event) => event.type === 'RequestReceived' && !('admin' in Object(event.request)),
+};
+
 function nodePlayer(recorded: Extract<RecordedMachine, { type: 'Node' }>, hosted: HostedEntities): Player {
   const options = migrateNodeSettings(recorded.options as Stored) as unknown as Omit<NodeOptions, 'entities'>;
   let counts: Interruptions[number][] = [];
@@ -71,7 +79,7 @@ function nodePlayer(recorded: Extract<RecordedMachine, { type: 'Node' }>, hosted
     hosted.types.length === 0 ? options : { ...options, entities: { ...hosted, timeLimit } },
   );
   return {
-    subject: { ...keyValueSubject, messageKey },
+    subject: { ...keyValueSubject, messageKey, form: RECORDED_FORM },
     decode: decodeFrame,
     hash: hashNodeStep,
     step(state, turn, interruptions: Interruptions = []) {

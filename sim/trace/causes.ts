@@ -196,7 +196,9 @@ function arrive(
 
 function sendOfLine(sends: readonly OpenSend[], line: number): OpenSend | undefined {
   // Search from the end, because an idle leader sends the same heartbeat thousands of times.
-  return oldestUnderWay(sends.slice(sends.findLastIndex(({ n }) => n < line) + 1).filter(({ n }) => n === line));
+  return oldestUnderWay(
+    sends.slice(sends.findLastIndex(({ n }) => n < line) + 1).filter(({ n }) => n === line),
+  );
 }
 
 /** The send of a receipt that names none. Undefined if it may be another one. */

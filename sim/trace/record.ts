@@ -63,7 +63,10 @@ export interface SystemSource {
 }
 
 /** A header without the fields that identify the format. */
-export type TraceAbout<Tried extends Scenario = Scenario> = Omit<TraceHeader<Tried>, 'wavetank' | 'format' | 'lineCount'>;
+export type TraceAbout<Tried extends Scenario = Scenario> = Omit<
+  TraceHeader<Tried>,
+  'wavetank' | 'format' | 'lineCount'
+>;
 
 /** @opaque */
 export type TraceLine = StartLine | TurnLine | CrashLine;
@@ -135,6 +138,11 @@ export type TraceEvent =
 
 /** A whole trace as text: one JSON value a line, the header first. */
 export function formatTrace(about: TraceAbout<Scenario>, lines: readonly TraceLine[]): string {
-  const header: TraceHeader<Scenario> = { wavetank: 'trace', format: TRACE_FORMAT, ...about, lineCount: lines.length };
+  const header: TraceHeader<Scenario> = {
+    wavetank: 'trace',
+    format: TRACE_FORMAT,
+    ...about,
+    lineCount: lines.length,
+  };
   return [header, ...lines].map((line) => JSON.stringify(line)).join('\n') + '\n';
 }

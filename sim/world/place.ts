@@ -5,7 +5,8 @@ const FOREIGN = /^node:|(^|[\\/])node_modules[\\/]|<anonymous>/;
 const ABSOLUTE = /^(file:|[\\/]|[a-z]:\\)/i;
 
 /** The folders of an absolute path in a frame. A report trims and shortens lines, so neither the indent nor the end is certain. */
-const FOLDERS_IN_FRAME = /(^\s*at (?:async )?(?:[^\n(]* \()?|\bat (?:[^\n(]{0,200} \()?(?=file:))(?:file:|[\\/]|[a-z]:\\)[^\n]*[\\/]/gim;
+const FOLDERS_IN_FRAME =
+  /(^\s*at (?:async )?(?:[^\n(]* \()?|\bat (?:[^\n(]{0,200} \()?(?=file:))(?:file:|[\\/]|[a-z]:\\)[^\n]*[\\/]/gim;
 
 export interface SourceLine {
   /** A path or a URL. It may come from a trace, so whoever reads the file must not trust it. */

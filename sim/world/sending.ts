@@ -32,7 +32,8 @@ export function sendMessage<S, M, Q, A, D>(
 ): void {
   const isLost = takeLoss(linkOf(world.network, from, to));
   if (world.chain === undefined) transmit(world, from, to, message, line, sentUs, isLost);
-  else world.chain.pass(from, to, message, () => transmit(world, from, to, message, line, world.nowUs, isLost));
+  else
+    world.chain.pass(from, to, message, () => transmit(world, from, to, message, line, world.nowUs, isLost));
 }
 
 function transmit<S, M, Q, A, D>(

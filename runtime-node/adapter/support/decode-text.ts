@@ -46,7 +46,8 @@ const GZIP = [0x1f, 0x8b];
 const [TAB, BYTES_TO_TELL] = [9, 512];
 
 function whyNoText(first: Uint8Array, encoding: string): string {
-  if (GZIP.every((byte, i) => first[i] === byte)) return 'it is compressed with gzip. Unpack it first, with "gunzip FILE"';
+  if (GZIP.every((byte, i) => first[i] === byte))
+    return 'it is compressed with gzip. Unpack it first, with "gunzip FILE"';
   if (encoding === 'utf-8' && first.subarray(0, BYTES_TO_TELL).some((byte) => byte < TAB))
     return 'it is a binary file, and no text. Check that you have named the right file';
   return (

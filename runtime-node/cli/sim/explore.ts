@@ -210,7 +210,7 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
     },
     traceText: (actions, breach, traceFile) => {
       const { scenario, lines } = recordWay(system, bound, actions as Parameters<typeof recordWay>[2]);
-      const failure = { ...breach, atUs: lines.length * 1_000 };
+      const failure = { ...breach, atUs: lines.at(-1)?.at ?? 0 };
       const header = {
         about: `exploration: ${breach.property}`,
         origin: 'exploration' as const,
@@ -293,7 +293,11 @@ function writeCounterexample(
   writeOutput(file, text);
 }
 
-function jsonOf(result: ExploreResult<unknown>, { model, settings, steps, seconds, peakMb }: Report, systemFile: string | undefined): string {
+function jsonOf(
+  result: ExploreResult<unknown>,
+  { model, settings, steps, seconds, peakMb }: Report,
+  systemFile: string | undefined,
+): string {
   return JSON.stringify({
     verdict: result.verdict,
     model,

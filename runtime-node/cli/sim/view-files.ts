@@ -33,7 +33,8 @@ export function rereading(first: readonly GivenFile[]): () => readonly GivenFile
   let files = first;
   return () => {
     const areFiles = names.every((name) => statSync(name, { throwIfNoEntry: false })?.isFile() === true);
-    if (areFiles && !first.some(({ bytes }) => isRecording(bytes))) files = readViewFiles(names, () => undefined);
+    if (areFiles && !first.some(({ bytes }) => isRecording(bytes)))
+      files = readViewFiles(names, () => undefined);
     return files;
   };
 }

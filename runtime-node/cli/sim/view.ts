@@ -43,7 +43,11 @@ export function viewCommand(): Command {
       ),
     )
     .option('--with-source', 'with --export: add the parts of your source that the story shows')
-    .option('--until <seconds>', 'of a recording: the shown part ends this long after its beginning', seconds('--until'))
+    .option(
+      '--until <seconds>',
+      'of a recording: the shown part ends this long after its beginning',
+      seconds('--until'),
+    )
     .addHelpText(
       'after',
       `
@@ -99,7 +103,8 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
   const { export: file } = flags;
   if (file === undefined) {
     const running = code && (await orRefuse(() => startSystemProcess(code)));
-    if (isOwn && running?.hasSource === false) process.stderr.write(`note: the page shows no source, because ${why}\n`);
+    if (isOwn && running?.hasSource === false)
+      process.stderr.write(`note: the page shows no source, because ${why}\n`);
     return servePage(files, running, flags.port, command, untilUs === undefined ? '' : `#until=${untilUs}`);
   }
   const system = code && (await orRefuse(() => loadViewed(code)));
@@ -111,7 +116,9 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
     refuseArguments(command, `--with-source finds no source, because ${why}`);
   const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
   await orRefuse(async () => {
-    const json = await withStoreOnDemand((store) => exportedRun(files, system, store, { warn, reader, untilUs }));
+    const json = await withStoreOnDemand((store) =>
+      exportedRun(files, system, store, { warn, reader, untilUs }),
+    );
     writeOutput(file, json, { wrap: pageWith });
   });
   const source = reader === undefined ? '' : ' It holds parts of your source.';

@@ -48,7 +48,9 @@ export function systemFileOf(traceFile: string, { scenario, source }: Origin): s
   }
   const file = fromHere(traceFile, source);
   // A trace may have been copied out of the folder of failures, or downloaded from a CI job.
-  const found = [file, fromHere(`${FAILURE_FOLDER}/trace`, source), fromHere('trace', source)].find((each) => existsSync(each));
+  const found = [file, fromHere(`${FAILURE_FOLDER}/trace`, source), fromHere('trace', source)].find((each) =>
+    existsSync(each),
+  );
   if (found !== undefined) return found;
   throw new Error(
     `${traceFile} is of the system "${scenario.system}" in ${file}, and there is no such file. If it is elsewhere now, ` +

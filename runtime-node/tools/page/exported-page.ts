@@ -51,7 +51,9 @@ export function exportedRun(
       reader,
     );
     // The notes so far say which parts of a recording are left out.
-    const ofFiles = isRecorded ? session.picture({ position: { n: 0 }, group: 1, node: 1, path: [] }).notes : [];
+    const ofFiles = isRecorded
+      ? session.picture({ position: { n: 0 }, group: 1, node: 1, path: [] }).notes
+      : [];
     try {
       const json = session.exported?.();
       if (json === undefined) throw new Error('this file holds no run to export');

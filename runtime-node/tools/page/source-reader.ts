@@ -28,7 +28,12 @@ export interface Viewed {
 }
 
 /** Undefined if the trace names a system outside the working directory's project. */
-export function createSourceReader({ systemFile, isNamedByUser, trace, loadedMs = Date.now() }: Viewed): SourceReader | undefined {
+export function createSourceReader({
+  systemFile,
+  isNamedByUser,
+  trace,
+  loadedMs = Date.now(),
+}: Viewed): SourceReader | undefined {
   const system = realpathSync.native(systemFile);
   const here = projectRootOf('.');
   const ofSystem = projectRootOf(dirname(system));
@@ -87,7 +92,10 @@ function describeChanged(
   if (isSame && areImportsSame) return undefined;
   const saved = areImportsSame ? [] : imports.filter((path) => statSync(path).mtimeMs > writtenMsOf(file));
   const names = [...(isSame ? [] : [system]), ...saved].map((path) => relative('.', path));
-  const what = names.length === 0 ? `A file that ${relative('.', system)} imports` : names.slice(0, MAX_NAMED_FILES).join(', ');
+  const what =
+    names.length === 0
+      ? `A file that ${relative('.', system)} imports`
+      : names.slice(0, MAX_NAMED_FILES).join(', ');
   return `${what} ${names.length > 1 ? 'have' : 'has'} changed since ${basename(file)} was written.`;
 }
 

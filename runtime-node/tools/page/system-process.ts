@@ -30,7 +30,8 @@ export async function startSystemProcess(code: ViewedCode): Promise<SystemProces
   }
 
   async function answer(order: Order): Promise<string> {
-    const send = async (): Promise<Outcome> => (child?.connected === true ? exchange(child, order) : { type: 'Outdated' });
+    const send = async (): Promise<Outcome> =>
+      child?.connected === true ? exchange(child, order) : { type: 'Outdated' };
     let outcome = await send();
     if (outcome.type === 'Outdated') outcome = await load();
     else if (outcome.type === 'Failed') return refusal(outcome.reason);
@@ -38,7 +39,11 @@ export async function startSystemProcess(code: ViewedCode): Promise<SystemProces
       return refusal(`Your code does not load: ${outcome.reason}\nFix it, and load the page again.`);
     if (outcome.type === 'Loaded') outcome = await send();
     if (outcome.type === 'Answered') return outcome.json;
-    return refusal(outcome.type === 'Failed' ? outcome.reason : 'Your code has changed while it was loaded. Load the page again.');
+    return refusal(
+      outcome.type === 'Failed'
+        ? outcome.reason
+        : 'Your code has changed while it was loaded. Load the page again.',
+    );
   }
 
   const first = await load();
@@ -62,7 +67,10 @@ function exchange(child: ChildProcess, order: Order): Promise<Outcome> {
       resolve(outcome);
     };
     const fail = (): void =>
-      end({ type: 'Failed', reason: 'the process of your system has ended. The terminal of "wavetank view" may say why' });
+      end({
+        type: 'Failed',
+        reason: 'the process of your system has ended. The terminal of "wavetank view" may say why',
+      });
     child.on('message', end).on('exit', fail).on('error', fail).send(order);
   });
 }

@@ -53,10 +53,15 @@ export async function loadSessions(code: ViewedCode): Promise<SystemSessions> {
     [...imported, ...compiledFiles().filter((file) => isOwnSource(root, file))].some((file) => {
       // Unlike `mtime`, this time also changes if an older copy is put in place.
       const changedMs = statSync(file, { throwIfNoEntry: false })?.ctimeMs;
-      return changedMs === undefined ? imported.includes(file) : changedMs > loadedMs && changedMs <= Date.now();
+      return changedMs === undefined
+        ? imported.includes(file)
+        : changedMs > loadedMs && changedMs <= Date.now();
     });
   const readerOf = (files: readonly GivenFile[]): SourceReader | undefined => {
-    const named = files.map(({ name, bytes }) => ({ name: code.paths.find((path) => basename(path) === name) ?? basename(name), bytes }));
+    const named = files.map(({ name, bytes }) => ({
+      name: code.paths.find((path) => basename(path) === name) ?? basename(name),
+      bytes,
+    }));
     return isBuiltIn(code) ? undefined : createSourceReader({ ...code, loadedMs, trace: traceIn(named) });
   };
 

@@ -31,7 +31,13 @@ export function createViewServer(read: () => readonly GivenFile[], system?: Syst
       return [200, 'application/json', JSON.stringify(files.map(({ name }) => basename(name)))];
     }
     if (path === '/version')
-      return [200, 'text/plain', read().reduce((hash, { bytes }) => hash.update(bytes), createHash('sha256')).digest('hex')];
+      return [
+        200,
+        'text/plain',
+        read()
+          .reduce((hash, { bytes }) => hash.update(bytes), createHash('sha256'))
+          .digest('hex'),
+      ];
     const file = files.find((_, place) => path === `/files/${place}`);
     if (file !== undefined) return [200, 'application/octet-stream', file.bytes];
     if (system === undefined || request.method !== 'POST' || !path.startsWith('/sessions/'))

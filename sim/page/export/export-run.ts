@@ -140,8 +140,10 @@ export function exportRun(
     trace,
     moments: moments.map(bare),
   };
-  const text = JSON.stringify({ ...told, messages, pool: pool.entries } satisfies ExportedRun, (_, value: unknown) =>
-    typeof value === 'string' ? withoutFolders(value) : value);
+  const text = JSON.stringify(
+    { ...told, messages, pool: pool.entries } satisfies ExportedRun,
+    (_, value: unknown) => (typeof value === 'string' ? withoutFolders(value) : value),
+  );
   spend(sizeInPage(text) - spent);
   return text;
 }

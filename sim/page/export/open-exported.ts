@@ -54,7 +54,10 @@ export function openExported(text: string): Opened {
   const machineOf = (): never => {
     throw new Error('an exported run has no code to replay');
   };
-  const ownForm: Form = { ...(FORMS.find(({ name }) => name === form) ?? PLAIN_FORM), isFromClient: (event) => !('isInternal' in event) };
+  const ownForm: Form = {
+    ...(FORMS.find(({ name }) => name === form) ?? PLAIN_FORM),
+    isFromClient: (event) => !('isInternal' in event),
+  };
   const subject: SystemSubject = {
     ...plainSubject({ machineOf, leads: (state, group) => partOf(state, group)?.leads === true }),
     form: ownForm,
@@ -102,7 +105,9 @@ export function openExported(text: string): Opened {
   };
   const evidence: Evidence | undefined = stored && {
     failureSource: () => stored.failureSource,
-    sourcesAt: (at, request) => (valueAt('sources', at, request) as readonly Excerpt[] | undefined) ?? (stored.hasSource ? [] : undefined),
+    sourcesAt: (at, request) =>
+      (valueAt('sources', at, request) as readonly Excerpt[] | undefined) ??
+      (stored.hasSource ? [] : undefined),
     requestAt: (at, request) => valueAt('request', at, request) as RequestStory | undefined,
   };
   return {

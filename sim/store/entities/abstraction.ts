@@ -114,7 +114,11 @@ export function entityAbstraction(
       state: ({ entity, record }) => showEncoded(entities[entity] as Entity, record.state, 600),
     },
   });
-  const form: Form = { ...ENTITIES_FORM, isFromClient: () => false, narrate: (moment) => narrate(entities, moment, options) };
+  const form: Form = {
+    ...ENTITIES_FORM,
+    isFromClient: () => false,
+    narrate: (moment) => narrate(entities, moment, options),
+  };
   return {
     ...system,
     subject: { ...subjectOf(system), form },

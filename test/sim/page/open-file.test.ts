@@ -100,12 +100,16 @@ it.each([
   ['it is empty', ''],
   ['was the file cut off', trace.slice(0, -30)],
   ['was the file cut off', trace.slice(0, 200)],
+  ['ends before the failure, after 24 of', rows.slice(0, 25).join('\n')],
+  ['its first line says otherwise', withRow(0, { lineCount: 3 })],
   ['has format 99', withRow(0, { format: 99 })],
   ['line 8 of the trace is damaged', withRow(7, { saw: [{}] })],
   ['scenario.nodes', withRow(0, { scenario: { ...scenario, nodes: 1e9 } })],
   ['failure in its first line', withRow(0, { failure: { property: {} } })],
   ['holds no run', '{"verdict":"valid"}'],
-  ['no text in UTF-8', Uint8Array.of(0x89, 0x50, 0x4e, 0x47)],
+  ['iconv', Buffer.from('grün', 'latin1')],
+  ['binary file', Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a, 0)],
+  ['gunzip', Uint8Array.of(0x1f, 0x8b, 8, 0)],
   ['points[0]', JSON.stringify({ scenario, runs: 1, points: [4] })],
   ['settings.nodes', JSON.stringify({ model: 'raft', settings: { nodes: 99 }, steps: [] })],
 ])('a bad file is explained: %s', (words, content) => {
@@ -113,7 +117,10 @@ it.each([
 });
 
 it('a trace with any field changed is shown or explained', () => {
-  const short = rows.slice(0, 30).map((row) => JSON.parse(row));
+  const short = withRow(0, { lineCount: 29 })
+    .split('\n')
+    .slice(0, 30)
+    .map((row) => JSON.parse(row));
   const changed = (value: unknown, [choice, ...rest]: number[], put: unknown): unknown => {
     if (choice === undefined || typeof value !== 'object' || value === null) return put;
     const [name = '', part] = Object.entries(value)[choice % Object.keys(value).length] ?? [];

@@ -12,6 +12,7 @@ import { COMPARISONS } from './bugs/comparisons.js';
 import { DIFFERENCES_BY_TEST } from './bugs/differences.js';
 import { WATCHES_BY_TEST } from './bugs/watches.js';
 import { GRADING } from './bugs/grading.js';
+import { PAGE_FILES } from './bugs/page-files.js';
 import { SEARCH } from './bugs/search.js';
 import { GROUPS } from './bugs/groups.js';
 import { GUESSES } from './bugs/guesses.js';
@@ -71,6 +72,7 @@ const ALL = [
     GRADING,
     GROUPS,
     GUESSES,
+    PAGE_FILES,
     SEARCH,
     LASTING,
     MACHINE_CHECKS,

@@ -98,7 +98,9 @@ function BrokenPanel({
             Show the whole text
           </button>
         )}
-        <button onClick={() => goTo(failure.atUs < frame.endUs ? { atUs: failure.atUs } : {})}>Go to the failure</button>
+        <button onClick={() => goTo(failure.atUs < frame.endUs ? { atUs: failure.atUs } : {})}>
+          Go to the failure
+        </button>
         {controls && probability === undefined && (
           <button onClick={() => void send({ type: 'Estimate' })}>Estimate its probability over time</button>
         )}

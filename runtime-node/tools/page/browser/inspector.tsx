@@ -58,7 +58,13 @@ export function FlightsPanel({
                 <i class={`flight ${kindOf(flight)}`} />
                 <span>
                   {labelOf(from)} → {labelOf(to)}: {text}
-                  {arrives ? '' : isWaiting ? ' (waits)' : isUnknown ? ' (arrival not known)' : ' (never arrives)'}
+                  {arrives
+                    ? ''
+                    : isWaiting
+                      ? ' (waits)'
+                      : isUnknown
+                        ? ' (arrival not known)'
+                        : ' (never arrives)'}
                 </span>
                 {canLose && arrives && from !== 0 && (
                   <button

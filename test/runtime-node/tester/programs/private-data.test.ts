@@ -126,12 +126,7 @@ it('an export warns of a .env whose values are not hidden', async () => {
   const warnings: string[] = [];
 
   await inOwnTask(() =>
-    exportedRun(
-      files,
-      system,
-      () => STORE_VIEWS,
-      { warn: (text) => warnings.push(text) },
-    ),
+    exportedRun(files, system, () => STORE_VIEWS, { warn: (text) => warnings.push(text) }),
   );
 
   expect(warnings.join()).toMatch(/reads the real file config\/\.env.*before you share it/);
