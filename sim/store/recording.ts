@@ -11,7 +11,7 @@ import { openWith, type OpenedRecording, type RecordingOptions } from '../record
 import { missingCode, systemPlayer, type Player } from '../recording/player.js';
 import { reading, type RecordingFile, type Segment } from '../recording/segment.js';
 import type { Stored } from '../scenario/migrations/stored.js';
-import { PLAIN_FORM } from '../system/form-of.js';
+import { formOfSubject } from '../system/form-of.js';
 import type { Form } from '../system/forms.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
@@ -61,7 +61,7 @@ function playerOf(segment: Segment, systems: readonly AnySystem[]): Player {
 
 /** A real host also reports its load and asks for the status, and does both with `admin` requests. */
 const RECORDED_FORM: Form = {
-  ...PLAIN_FORM,
+  ...formOfSubject(keyValueSubject),
   isFromClient: (event) => event.type === 'RequestReceived' && !('admin' in Object(event.request)),
 };
 

@@ -115,7 +115,7 @@ it('a recording opens at its broken invariant, and its export has the last part 
     import { system } from './built.mjs';
     const node = await startReplicated(system, { dataFolder: 'data', timeoutMs: 600_000, record: {} });
     for (const wanted of [2, 2_000_000, -2_000_000]) await node.send(wanted);
-    for (let i = 0; i < 21_000; i += 1) await node.read('free', undefined, { stale: true });
+    for (let i = 0; i < 21_000; i += 1) await node.read('free', undefined, { read: 'stale' });
     await node.close();`,
   );
   write(

@@ -140,7 +140,9 @@ describe('the output of explore --json', () => {
   function outputOf(system: AnySystem) {
     const settings = { ...DEFAULT_SYSTEM_BOUND, nodes: 1, requests: 3, bounds: { inFlight: 100 } };
     const model = systemModel(exploredIn(system), settings);
-    const steps = explore(model).counterexample?.map((action) => model.describe(action));
+    const steps = explore(model, { order: 'breadth', maxStates: 1_000 }).counterexample?.map((action) =>
+      model.describe(action),
+    );
     return fileOf(JSON.stringify({ model: exploredIn(system).name, settings, steps }));
   }
 

@@ -106,8 +106,10 @@ it('no tool asks which form it has', () => {
   ]);
   expect(filesWith(/\b(PLAIN|MACHINE|HOSTS|REPLICATED|ENTITIES|HANDLERS)_FORM\b/)).toEqual([
     'sim/page/export/open-exported.ts',
+    'sim/replicated/abstraction.ts',
     'sim/replicated/form.ts',
     'sim/replicated/subject.ts',
+    'sim/store/entities/abstraction.ts',
     'sim/store/entities/form.ts',
     'sim/store/entities/system.ts',
     'sim/system/form-of.ts',

@@ -86,7 +86,9 @@ function recordJuggling(throws: number): readonly TraceLine[] {
       monotonic: i,
       wall: i,
       entropy: 0,
-      events: [i === 0 ? ({ timer: true } as const) : { from: 3 - node, message: 'ball' }],
+      events: [
+        i === 0 ? ({ timer: true } as const) : { from: 3 - node, message: 'ball', sent: lines.length },
+      ],
     };
     const line = { n: lines.length + 1, at: 1_000 * i, node, turn, saw: ['a throw'], did: ['Send'], hash: 0 };
     const step = (machines[node - 1] as AnyMachine).step(states.get(node), SUBJECT.turnOf(line));
