@@ -1,6 +1,6 @@
 /** Says whether the current code still has the failure of a trace. A replay cannot, because it runs no checks. */
 
-import type { Trace } from '../trace/replay.js';
+import { doubtAboutEnd, type Trace } from '../trace/replay.js';
 import type { Failure } from '../world/state.js';
 import type { Doubt } from './protocol.js';
 
@@ -26,9 +26,17 @@ export function doubtAfter(again: Trace, { header, lines }: Trace, recorded: Fai
   const outcome =
     failure === null ? 'passes' : `breaks "${failure.property}" after ${again.lines.length} steps`;
   if (beginsAlike && failure === null)
-    return { label: 'No longer broken', text: 'With the current code, the same steps pass the check.' };
+    return {
+      label: 'No longer broken',
+      text: 'With the current code, the same steps pass the check. The rest is the recorded failure.',
+    };
   return {
     label: 'Recorded as broken',
-    text: `This is the recorded run. With the current code, its scenario ${outcome}.`,
+    text: [
+      `This is the recorded run. With the current code, its scenario ${outcome}.`,
+      doubtAboutEnd({ header, lines }) ?? [],
+    ]
+      .flat()
+      .join(' '),
   };
 }

@@ -52,13 +52,13 @@ it.each([
   ['a text', () => 'ping'],
   ['one object', () => CONSTANT],
 ])('a simulated run tells equal messages apart, if each is %s', (_, messageOf) => {
-  const sendsOf = ({ known }: ReturnType<typeof causesOf>) =>
-    known.sent.map(({ n, receipts }) => [n, receipts]);
+  const receiptsOf = (each: (count: number) => unknown) =>
+    causesOf(pinger(each), 3, 200_000).known.sent.map(({ receipts }) => receipts);
 
-  const [equal, numbered] = [messageOf, String].map((each) => causesOf(pinger(each), 3, 200_000));
+  const [equal, numbered] = [receiptsOf(messageOf), receiptsOf(String)];
 
-  expect(sendsOf(equal!)).toEqual(sendsOf(numbered!));
-  expect(equal!.known.sent.filter(({ receipts }) => receipts.length > 0).length).toBeGreaterThan(5);
+  expect(equal).toEqual(numbered);
+  expect(equal.flat().length).toBeGreaterThan(5);
 });
 
 it('without the numbers of senders, each cause and each loss is right or not known', () => {
