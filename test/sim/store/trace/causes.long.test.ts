@@ -79,8 +79,13 @@ describe('the cause of a received message', () => {
     expectSound(causes);
   });
 
-  it('is such a line too where the record does not say which', () => {
-    expectSound(findCauses(buildTimeline(withoutSources(timeline.trace))));
+  it('is that line, or not proved, where the record does not say which', () => {
+    const known = receiptsOf(causes);
+
+    const found = receiptsOf(findCauses(buildTimeline(withoutSources(timeline.trace))));
+
+    expect(new Set(found.map(({ cause }) => cause.type))).toEqual(new Set(['Sent', 'Unproved']));
+    found.forEach(({ cause }, i) => expect([known[i]?.cause, { type: 'Unproved' }]).toContainEqual(cause));
   });
 
   it('is the very line that sent it, as the simulated network knows', () => {

@@ -136,7 +136,7 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'message-on-its-way-lost',
       'the diagram draws a message as lost before it could arrive',
-      edit('sim/page/diagram.ts', '!mayArrive(record, line, to)', 'true'),
+      edit('sim/page/diagram.ts', '!mayArrive(record, message)', 'true'),
     ),
   ],
   'test/sim/page/hand.test.ts': [

@@ -165,7 +165,7 @@ export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'export-without-warning',
       'an export gives no warning',
-      edit('runtime-node/tools/page/exported-page.ts', 'warn?.(text)', 'void text'),
+      edit('runtime-node/tools/page/exported-page.ts', 'system)) warn?.(text)', 'system)) void text'),
     ),
   ],
   'test/outside/template-data.test.ts': [
