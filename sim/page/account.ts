@@ -10,16 +10,24 @@ import type { WatchedRun } from '../story/watch.js';
 import type { NarratedStep } from '../system/narration.js';
 import { briefData, unfold } from '../system/plain-subject.js';
 import { diffStates } from '../trace/state-diff.js';
-import type { Excerpt, FailureSource, PageReport, PageRow, Position, SelectedStep } from './protocol.js';
-import { positionOf } from './row-position.js';
+import type {
+  Excerpt,
+  FailureSource,
+  PageReport,
+  PageRow,
+  Position,
+  SelectedStep,
+  Selection,
+} from './protocol.js';
+import { isStep, positionOf } from './row-position.js';
+import { shownFields } from './shown-fields.js';
 
-export const MAX_FIELDS = 24;
 const MAX_FIELD_CHARS = 200;
 
 export interface Account {
   readonly report: PageReport;
   /** Where the page opens. */
-  readonly start: Position;
+  readonly start: Selection;
   /** As in `Narration`. */
   readonly timeScale: number;
   /** Empty unless the system narrates its steps. */
@@ -65,21 +73,35 @@ export function accountOf(report: PageReport, run: WatchedRun): Account {
       content: () => contentOf(each),
     };
   });
-  const rows = report.rows.map((row) => {
-    // The commands that one line applies have the same number.
-    const alike = steps.filter(({ step }) => step === row.step);
-    const own =
-      alike.findLast((each) => alike.length === 1 || each.content().parts[0] === row.parts[0]) ??
-      alike.at(-1);
-    return own === undefined ? row : { ...row, atUs: own.atUs, taken: steps.indexOf(own) + 1 };
-  });
-  const start = startOf(rows, timeline.trace.lines.length, facts.divergence);
-  return { report: { ...report, rows }, start, timeScale, steps, run };
+  const { lines, header } = timeline.trace;
+  const placed = (row: PageRow): PageRow => {
+    if (row.taken === undefined) return row;
+    const { line = lines.length, atUs = header.failure?.atUs } = steps[row.taken - 1] ?? {};
+    return { ...row, line, atUs };
+  };
+  const { verbose } = report;
+  const rows = report.rows.map(placed);
+  return {
+    report: {
+      ...report,
+      rows,
+      verbose: { ...verbose, ...(verbose.rows && { rows: verbose.rows.map(placed) }) },
+    },
+    start: startOf(rows, lines.length, facts.divergence),
+    timeScale,
+    steps,
+    run,
+  };
+}
+
+/** The row of a machine's step that has thrown. It follows the last line of the trace. */
+export function thrownRow({ report, steps }: Pick<Account, 'report' | 'steps'>): PageRow | undefined {
+  return report.rows.findLast(({ taken = 0 }) => taken > steps.length);
 }
 
 /** The step at which a planted bug first matters, or else the first marked step, or else the story's last. */
-export function startOf(rows: readonly PageRow[], lastLine: number, divergence: number = -1): Position {
-  const steps = rows.filter(({ step }) => step !== undefined);
+export function startOf(rows: readonly PageRow[], lastLine: number, divergence: number = -1): Selection {
+  const steps = rows.filter(isStep);
   const marked =
     steps.find(({ step, syncStep }) => step === divergence || syncStep === divergence) ??
     steps.find(({ mark }) => mark !== undefined);
@@ -92,15 +114,11 @@ export function startOf(rows: readonly PageRow[], lastLine: number, divergence: 
 function contentOf(step: NarratedStep): StepContent {
   const { before, after } = step.states?.() ?? {};
   const old = new Map(fieldsOf(before));
+  const isChanged = (name: string, value: unknown): boolean =>
+    diffStates(old.get(name), value, unfold, { maxChanges: 1 }).changes.length > 0;
   return {
     parts: step.parts().map((part) => oneLine(part)),
-    fields: fieldsOf(after)
-      .slice(0, MAX_FIELDS)
-      .map(([name, value]) => ({
-        name: oneLine(name),
-        text: briefData(value, MAX_FIELD_CHARS),
-        isChanged: diffStates(old.get(name), value, unfold, { maxChanges: 1 }).changes.length > 0,
-      })),
+    fields: shownFields(fieldsOf(after), isChanged, (value) => briefData(value, MAX_FIELD_CHARS)),
   };
 }
 

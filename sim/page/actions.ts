@@ -84,7 +84,10 @@ export function withAction(scenario: Scenario, action: Action, system: AnySystem
   switch (action.type) {
     case 'Lose':
     case 'Ask':
-      return { ...scenario, interventions: [...interventions, { ...action, atUs: effectiveUs(action) }] };
+      return waitingForAnswers({
+        ...scenario,
+        interventions: [...interventions, { ...action, atUs: effectiveUs(action) }],
+      });
     case 'Crash':
     case 'Isolate':
       return add({ type: action.type, ...window, target: { node: action.node } });
@@ -108,7 +111,7 @@ export function withAction(scenario: Scenario, action: Action, system: AnySystem
         faults: faults.map((fault, place) => (place === action.fault ? end(fault) : fault)),
       };
     case 'Finish':
-      return {
+      return waitingForAnswers({
         ...scenario,
         faults: faults.filter((fault) => fault.atMs < atMs).map(end),
         workload: {
@@ -117,8 +120,21 @@ export function withAction(scenario: Scenario, action: Action, system: AnySystem
         },
         calm: { ...calm, atMs },
         minimumMs: atMs,
-      };
+      });
   }
+}
+
+/** Lets the run last until the user's last request has had as much time as a client gives its own. */
+function waitingForAnswers(scenario: Scenario): Scenario {
+  const { interventions = [], workload, calm } = scenario;
+  const askedUs = Math.max(...interventions.flatMap(({ type, atUs }) => (type === 'Ask' ? atUs : [])));
+  const minimumMs = Math.ceil(askedUs / 1_000) + workload.clientTimeoutMs;
+  if (minimumMs <= scenario.minimumMs) return scenario;
+  return {
+    ...scenario,
+    minimumMs,
+    calm: { ...calm, limitMs: Math.max(calm.limitMs, 2 * (minimumMs - calm.atMs)) },
+  };
 }
 
 type HandAction = Extract<Action, { readonly type: 'ByHand' | 'Take' | 'Drop' | 'Wait' }>;

@@ -7,7 +7,7 @@ import { describeLasting, isOfLink, type LastingRecord } from '../scenario/lasti
 import type { Wording } from '../scenario/wording.js';
 import { formatFault } from '../story/fault-words.js';
 import { wordingOf } from '../system/form-of.js';
-import { stateAt, type Timeline } from '../trace/timeline.js';
+import { lastOfNode, stateAt, type Timeline } from '../trace/timeline.js';
 import type { ActiveFault, ClusterPicture } from './protocol.js';
 import { countWhile, type RunRecord } from './run.js';
 
@@ -20,8 +20,16 @@ export function activeFaults(
     if (!('untilMs' in fault) || atUs < fault.atMs * 1_000 || atUs >= fault.untilMs * 1_000) return [];
     const node = 'target' in fault ? targetNode(timeline, fault.target, fault.atMs) : undefined;
     if ('target' in fault && node === undefined) return [];
+    if (fault.type === 'Crash' && hasRestarted(timeline, node ?? 0, fault.atMs * 1_000, atUs)) return [];
     return [{ fault: place, type: fault.type, node, text: describe(fault, node, say) }];
   });
+}
+
+/** Of two crashes that overlap, the one that ends first restarts the node. */
+function hasRestarted(timeline: Timeline, node: number, sinceUs: number, atUs: number): boolean {
+  const n = countWhile(timeline.trace.lines, ({ at }) => at <= atUs);
+  const last = n > timeline.moments.length ? undefined : lastOfNode(timeline, node, n)?.line;
+  return last !== undefined && !('crash' in last) && last.at > sinceUs;
 }
 
 export function cutsAt(timeline: Timeline, atUs: number): ClusterPicture['cuts'] {
@@ -31,9 +39,13 @@ export function cutsAt(timeline: Timeline, atUs: number): ClusterPicture['cuts']
     nodes.flatMap((from) =>
       nodes
         .filter((to) => to > from && cuts(faults[fault] as Fault, node, [from, to], atUs))
-        .map((to) => ({ from, to, fault })),
+        .map((to) => ({ from, to, fault, isOfLink: isOfOneLink(faults[fault] as Fault) })),
     ),
   );
+}
+
+function isOfOneLink(fault: Fault): boolean {
+  return fault.type === 'Partial' && fault.pairs.length === 1;
 }
 
 /** The lasting condition has no index among the faults, and cannot be ended by hand. */

@@ -3,6 +3,7 @@
  * that would change what the user has already seen starts a new branch.
  */
 
+import type { Shape } from '../scenario/shape.js';
 import { ACTIONS_SHAPE, effectiveUs, isHandAction, withAction, type Action } from './actions.js';
 import { handRun } from './hand-run.js';
 import type { Opened } from './open-file.js';
@@ -12,6 +13,7 @@ import type { Run } from './run.js';
 import { simulatedRun } from './simulated-run.js';
 
 export const MAX_BRANCHES = 12;
+const NAMES = Array.from({ length: MAX_BRANCHES }, (_, i) => String.fromCharCode(65 + i));
 
 export interface Branches {
   readonly opened: Opened;
@@ -68,8 +70,7 @@ export function actionsUpTo(actions: readonly Action[], atUs: number): readonly 
 /** Creates a branch with these actions and shows it, compared with the branch that was shown before. */
 export function fork(branches: Branches, actions: unknown): void {
   const { all, shown } = branches;
-  const names = Array.from({ length: MAX_BRANCHES }, (_, i) => String.fromCharCode(65 + i));
-  const name = names.find((free) => all.every((branch) => branch.name !== free));
+  const name = NAMES.find((free) => all.every((branch) => branch.name !== free));
   if (name === undefined) throw new Error(`The page keeps up to ${MAX_BRANCHES} branches. Remove one first.`);
   const branch = branchOf(branches, name, actions);
   Object.assign(branches, { all: [...all, branch], shown: branch, compared: shown });
@@ -79,6 +80,48 @@ export function replace(branches: Branches, actions: unknown): void {
   const { all, shown } = branches;
   const branch = branchOf(branches, shown.name, actions);
   Object.assign(branches, { all: all.map((one) => (one === shown ? branch : one)), shown: branch });
+}
+
+interface LinkedBranches {
+  readonly shown: string;
+  readonly compared?: string;
+  readonly others: readonly Pick<Branch, 'name' | 'actions'>[];
+}
+
+const about = 'Copy the whole link.';
+const NAME_SHAPE: Shape = { type: 'choice', about, of: NAMES };
+const LINKED_SHAPE: Shape = {
+  type: 'record',
+  about,
+  optional: ['compared'],
+  fields: {
+    shown: NAME_SHAPE,
+    compared: NAME_SHAPE,
+    others: {
+      type: 'list',
+      about,
+      most: MAX_BRANCHES - 1,
+      of: { type: 'record', about, fields: { name: NAME_SHAPE, actions: ACTIONS_SHAPE } },
+    },
+  },
+};
+
+/** Replaces the first branch of a run that was just opened by those of a link. @param actions of the shown one. */
+export function restore(branches: Branches, actions: unknown, linked: unknown): void {
+  requireShape(LINKED_SHAPE, linked, 'branches');
+  const { shown, compared, others } = linked as LinkedBranches;
+  const given = new Map<string, unknown>(others.map((other) => [other.name, other.actions])).set(
+    shown,
+    actions,
+  );
+  const all = NAMES.filter((name) => given.has(name)).map((name) => {
+    const own = given.get(name) ?? [];
+    // The opened run may be a trace, which a new simulation need not equal.
+    const isOpened = name === branches.shown.name && Array.isArray(own) && own.length === 0;
+    return isOpened ? branches.shown : branchOf(branches, name, own);
+  });
+  const named = (wanted?: string): Branch | undefined => all.find(({ name }) => name === wanted);
+  Object.assign(branches, { all, shown: named(shown), compared: named(compared) });
 }
 
 export function choose(branches: Branches, how: 'Switch' | 'Compare' | 'Remove', name: string): void {

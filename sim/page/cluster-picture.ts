@@ -8,18 +8,20 @@ import { actorsOf } from '../system/timers.js';
 import { BARE, briefEffect, briefMessage } from '../trace/brief-words.js';
 import type { Sent } from '../trace/causes.js';
 import { DRAWN_ENTRIES, type Drawing } from '../trace/drawing.js';
+import type { TraceLine } from '../trace/record.js';
 import { showBrief } from '../trace/show.js';
 import type { TraceSubject } from '../trace/subject.js';
 import { lastOfNode, stateBefore, type Timeline } from '../trace/timeline.js';
 import { cutsAt, lastingCuts } from './active-faults.js';
 import { clip, partsOf } from './details.js';
+import { mayArrive } from './diagram.js';
 import { differingParts } from './differing-parts.js';
 import { reasonOf } from './problems.js';
 import type { ClusterPicture, Flight, NodePicture, Position } from './protocol.js';
 import { countWhile, type RunRecord } from './run.js';
 import { runningTimers } from './running-timers.js';
+import { firstFields, MAX_FIELDS } from './shown-fields.js';
 
-const MAX_FACTS = 24;
 const MAX_FIELD_CHARS = 60;
 const MAX_FLIGHTS = 40;
 /** A field with one of these values is the role, whatever its name is. */
@@ -55,9 +57,7 @@ function withDifferingParts(
   const drawn = pictures.filter(({ role }) => role !== 'off' && role !== 'error');
   const states = drawn.map(({ node }) => new Map(fieldsOf(subject, stateBefore(timeline, node, n + 1))));
   const isField = (name: string): boolean =>
-    drawn.every(
-      ({ facts }, i) => facts[name] === showBrief(states[i]?.get(name), subject.unfold, MAX_FIELD_CHARS),
-    );
+    drawn.every(({ facts }, i) => facts[name] === fieldText(subject, states[i]?.get(name)));
   const parts = Object.keys(drawn[0]?.facts ?? {})
     .filter(isField)
     .flatMap((of) =>
@@ -102,12 +102,8 @@ function nodePicture(
       node,
       role: isDown ? 'down' : (wordingOf(subject).up ?? clip(String(role))),
       timers: runningTimers(timeline, last, atUs),
-      changed: changed.slice(0, MAX_FACTS),
-      facts: Object.fromEntries(
-        Object.entries(facts)
-          .slice(0, MAX_FACTS)
-          .map(([name, value]) => [name, clip(String(value))]),
-      ),
+      changed: changed.slice(0, MAX_FIELDS + 1),
+      facts: Object.fromEntries(firstFields(Object.entries(facts), (value) => clip(String(value)))),
       log: log.slice(-DRAWN_ENTRIES).map(({ index, term, isCommitted, about = '' }) => ({
         index: Number(index),
         term: Number(term),
@@ -135,19 +131,25 @@ export function drawingOf(
   const role = drawn.role ?? named ?? (subject.leads(state, group, node) ? 'leader' : 'up');
   const facts =
     drawn.facts ??
-    Object.fromEntries(fieldTexts(subject, state).filter(([name]) => name !== field || named !== role));
+    Object.fromEntries(
+      firstFields(
+        orderedFields(subject, state).filter(([name]) => name !== field || named !== role),
+        (value) => fieldText(subject, value),
+      ),
+    );
   return { role: ROLES.test(role) ? role.toLowerCase() : role, facts, log: drawn.log ?? [] };
 }
 
 /** Lists and records come last, because they are wide. */
-export function fieldTexts(
+export function orderedFields(
   subject: TraceSubject,
   state: unknown,
-): readonly (readonly [name: string, text: string])[] {
-  return fieldsOf(subject, state)
-    .toSorted(([, a], [, b]) => Number(isObject(a)) - Number(isObject(b)))
-    .slice(0, MAX_FACTS)
-    .map(([name, value]) => [name, showBrief(value, subject.unfold, MAX_FIELD_CHARS)]);
+): readonly (readonly [string, unknown])[] {
+  return fieldsOf(subject, state).toSorted(([, a], [, b]) => Number(isObject(a)) - Number(isObject(b)));
+}
+
+export function fieldText({ unfold }: TraceSubject, value: unknown): string {
+  return showBrief(value, unfold, MAX_FIELD_CHARS);
 }
 
 /** The fields of a state to show. For a state of `createMachine` these are the fields of its actors, without the framework's own. */
@@ -167,10 +169,13 @@ function fieldsOf(subject: TraceSubject, state: unknown): readonly (readonly [st
   );
 }
 
-function peerFlights(
-  { timeline, causes: { sent }, waiting, failure }: RunRecord,
-  { n, atUs }: Required<Position>,
-): readonly Flight[] {
+function peerFlights(record: RunRecord, { n, atUs }: Required<Position>): readonly Flight[] {
+  const {
+    timeline,
+    causes: { sent },
+    waiting,
+    isOver,
+  } = record;
   const { subject } = timeline;
   const flights: Flight[] = [];
   const end = countWhile(sent, (message) => message.n <= n);
@@ -189,7 +194,7 @@ function peerFlights(
         (one) =>
           one.from === from && one.to === to && one.sent.sentUs === sentUs && one.sent.message === message,
       ) ??
-        endUs > (failure?.atUs ?? Infinity));
+        (isOver && mayArrive(record, timeline.trace.lines[sentIn - 1] as TraceLine, to)));
     if (!isWaiting && receipt === undefined && (receipts.length > 0 || atUs >= endUs)) continue;
     const sameTime = sent.slice(
       countWhile(sent, (other) => timeOf(timeline, other.n) < sentUs),

@@ -52,7 +52,11 @@ export function diagramAround(record: RunRecord, n: number, group: number): Diag
 }
 
 /** Whether a message of this line could still be on its way where the known part of the run ends. */
-function mayArrive({ timeline, causes, endUs, waiting }: RunRecord, line: TraceLine, to: number): boolean {
+export function mayArrive(
+  { timeline, causes, endUs, waiting }: RunRecord,
+  line: TraceLine,
+  to: number,
+): boolean {
   if (waiting !== undefined)
     return waiting.some((one) => one.from === line.node && one.to === to && one.sent.sentUs === line.at);
   const { lines, header } = timeline.trace;

@@ -13,10 +13,11 @@ import type { Account, Evidence } from './account.js';
 import { stepsTaken } from './clock.js';
 import type { Excerpt, FailureSource, Position, RowChoice } from './protocol.js';
 import { locate, type RunRecord } from './run.js';
-import { positionOf } from './row-position.js';
+import { isStep, positionOf } from './row-position.js';
+import { thrownAt } from './selection.js';
 import { excerptOf, excerptsOfStep, lineWithName, MAX_EXCERPTS, type SourceReader } from './source.js';
 
-type Moment = Required<Position>;
+type Moment = Required<Position> & RowChoice;
 
 /** The lines of this many steps are kept. Beyond that, the search begins anew. */
 export const MAX_KEPT_STEPS = 1_000;
@@ -26,6 +27,7 @@ const STEPS_AROUND = 40;
 
 /** Tells apart the steps of the user's code within one line. */
 export function keyOfStep({ steps = [] }: Partial<Account>, at: Moment): string {
+  if ((at.taken ?? 0) > steps.length) return 'thrown';
   const taken = stepsTaken(steps, at);
   return steps[taken - 1]?.line === at.n ? `step ${taken}` : `line ${at.n}`;
 }
@@ -35,13 +37,11 @@ export function momentsOfStory(
   { timeline, endUs }: RunRecord,
   account: Account | undefined,
 ): readonly (Moment & RowChoice)[] {
-  return (account?.report.rows ?? [])
-    .filter(({ step }) => step !== undefined)
-    .map((row) => ({
-      ...locate(timeline.trace.lines, endUs, positionOf(row)),
-      request: row.request,
-      taken: row.taken,
-    }));
+  return (account?.report.rows ?? []).filter(isStep).map((row) => ({
+    ...locate(timeline.trace.lines, endUs, positionOf(row)),
+    request: row.request ?? '',
+    taken: row.taken,
+  }));
 }
 
 const found = new WeakMap<Account | RunRecord, Evidence>();
@@ -71,6 +71,7 @@ function createEvidence(
   let place: { readonly known: ReturnType<typeof placeOfFailure> } | undefined;
 
   function callAt(at: Moment): () => unknown {
+    if (account && thrownAt(account, at)) return run?.facts.thrown?.again ?? (() => undefined);
     const step = account?.steps[stepsTaken(account.steps, at) - 1];
     return step?.line === at.n ? (step.again ?? (() => undefined)) : stepAgain(timeline, at.n);
   }
@@ -100,9 +101,9 @@ function createEvidence(
       const { known: at } = (place ??= { known: placeOfFailure(reader, failure, run) });
       return at && { type: at.type, excerpt: excerptOf(reader, at.line) };
     },
-    sourcesAt(at, request) {
+    sourcesAt(at: Moment, request) {
       if (reader === undefined || at.n > timeline.moments.length) return undefined;
-      if (at.n === 0) return [];
+      if (at.n === 0 && (at.taken ?? 0) === 0) return [];
       if (form.linesAt === undefined) return executedAt(at, reader);
       return (run && form.linesAt(run, at.n, request))
         ?.slice(0, MAX_EXCERPTS)

@@ -5,7 +5,8 @@ import type { BugNotes } from '../story/bug-notes.js';
 import { STORE_SYSTEM } from '../system/forms.js';
 import type { AnySystem } from '../system/system.js';
 import { searchProbability, type ProbabilityPoint } from '../why/probability.js';
-import { effectiveUs, isHandAction, type Action } from './actions.js';
+import { effectiveUs, isHandAction, withAction, type Action } from './actions.js';
+import { activeFaults } from './active-faults.js';
 import {
   act,
   actionsUpTo,
@@ -14,6 +15,7 @@ import {
   createBranches,
   fork,
   replace,
+  restore,
   type Branches,
 } from './branches.js';
 import { beginMeasurement, type CostMeasurement } from './cost-plot.js';
@@ -50,7 +52,7 @@ const SHORT_RUN_LINES = 5_000;
  * @throws Error that says what is wrong with the file or the link.
  */
 export function openSession(
-  { source, actions }: Extract<Command, { readonly type: 'Open' }>,
+  { source, actions, branches: linked }: Extract<Command, { readonly type: 'Open' }>,
   decode: Decode,
   store: () => StoreViews,
   own?: AnySystem,
@@ -79,7 +81,8 @@ export function openSession(
         : openBug(bug);
     const branches = createBranches(opened, false);
     const { isOver, failure } = branches.shown.run.record;
-    if (actions !== undefined) fork(branches, actions);
+    if (linked !== undefined) restore(branches, actions, linked);
+    else if (actions !== undefined) fork(branches, actions);
     const notes = notesOf(opened, runnable);
     const start = (): Position =>
       actions === undefined
@@ -99,7 +102,8 @@ export function openSession(
     { title, run: simulatedRun(system, scenario, false), origin: { system, scenario } },
     true,
   );
-  if (actions !== undefined) replace(branches, actions);
+  if (linked !== undefined) restore(branches, actions, linked);
+  else if (actions !== undefined) replace(branches, actions);
   const isByHand = isHandAction(branches.shown.actions.at(-1));
   return runSession(
     branches,
@@ -141,6 +145,8 @@ function runSession(
         case 'Undo':
           if (canUndo(branches.shown)) replace(branches, branches.shown.actions.slice(0, -1));
           return {};
+        case 'Resume':
+          return resume(branches);
         case 'Branch':
           fork(branches, actionsUpTo(branches.shown.actions, command.atUs));
           return undefined;
@@ -209,8 +215,12 @@ function perform(branches: Branches, action: Action): Position | undefined {
     branches.compared = undefined;
     return {};
   }
+  if (isDone(branches, action)) return undefined;
   if (action.type !== 'Finish') {
+    const isAfterEnd = run.record.isOver && action.atUs >= run.record.endUs;
     act(branches, action);
+    // The run is then checked again, and the page shows the answer with the new verdict.
+    if (action.type === 'Ask' && isAfterEnd) return {};
     return action.type === 'Lose' ? undefined : { atUs: effectiveUs(action) };
   }
   // Limit the operations of the store's clients to those already begun. A client retries an operation until a node answers, so it
@@ -218,6 +228,35 @@ function perform(branches: Branches, action: Action): Position | undefined {
   const isOurs = branches.opened.origin?.system.name === STORE_SYSTEM;
   act(branches, isOurs ? { ...action, operations: branches.shown.run.record.calls.length + 1 } : action);
   return {};
+}
+
+/** Whether the fault of the action is active already, or the faults have ended. A second click then changes nothing. */
+function isDone({ shown, opened: { origin } }: Branches, action: Action): boolean {
+  const { timeline } = shown.run.record;
+  const { scenario } = timeline.trace.header;
+  if (action.type === 'Finish')
+    return shown.actions.some((one) => one.type === 'Finish' && one.atUs < action.atUs);
+  const added = origin && withAction(scenario, action, origin.system).faults[scenario.faults.length];
+  const timeless = (fault: unknown): string => JSON.stringify({ ...(fault as object), atMs: 0, untilMs: 0 });
+  return (
+    added !== undefined &&
+    activeFaults(timeline, action.atUs).some(
+      ({ fault }) => timeless(scenario.faults[fault]) === timeless(added),
+    )
+  );
+}
+
+/** Makes a branch in which the faults end where the user has healed them, but no check begins. */
+function resume(branches: Branches): Position | undefined {
+  const { actions, run } = branches.shown;
+  const place = actions.findIndex(({ type }) => type === 'Finish');
+  const finish = actions[place];
+  if (finish === undefined) return undefined;
+  const { atUs } = finish;
+  const ends = activeFaults(run.record.timeline, atUs).map(({ fault }) => ({ type: 'End', atUs, fault }));
+  fork(branches, [...actions.slice(0, place), ...ends]);
+  branches.compared = undefined;
+  return { atUs: effectiveUs(finish) };
 }
 
 function estimate({ shown, opened: { origin } }: Branches): void {

@@ -32,8 +32,13 @@ export type Source =
   | { readonly type: 'Live' };
 
 export type Command =
-  /** Opens a source. `actions` are the user's earlier actions, which come from a shared link and are not validated yet. */
-  | { readonly type: 'Open'; readonly source: Source; readonly actions?: unknown }
+  /** Opens a source. The user's earlier `actions` and other `branches` come from a shared link, and are not validated yet. */
+  | {
+      readonly type: 'Open';
+      readonly source: Source;
+      readonly actions?: unknown;
+      readonly branches?: unknown;
+    }
   | { readonly type: 'Act'; readonly action: Action }
   | { readonly type: 'Branch'; readonly atUs: number }
   | { readonly type: 'Switch' | 'Compare' | 'Remove'; readonly branch: string }
@@ -41,6 +46,8 @@ export type Command =
   | { readonly type: 'Press'; readonly key: string }
   | ({ readonly type: 'Measure' } & CostPlan)
   | { readonly type: 'Solve' | 'Estimate' | 'Undo' }
+  /** Continues a checked run from the end of its faults, so that it takes new ones. */
+  | { readonly type: 'Resume' }
   | { readonly type: 'Report'; readonly report: unknown };
 
 /**
@@ -52,18 +59,25 @@ export interface Position {
   readonly atUs?: number;
 }
 
+/** A position with the choice among the steps that share it. Without a choice, the last of them is selected. */
+export interface Selection extends Position, RowChoice {
+  /** The selection lies this many steps further. The session knows which steps there are. */
+  readonly by?: number;
+}
+
 export interface View {
-  readonly position: Position;
+  readonly position: Selection;
   readonly group: number;
   /** The node whose state is listed. The next field selects a part of that state. */
   readonly node: number;
   readonly path: readonly PathStep[];
-  readonly choice?: RowChoice | undefined;
 }
 
-/** Tells the row that the user has clicked from other rows of the same moment. */
+/** The ids that tell a row from the other rows of the same moment. */
 export interface RowChoice {
+  /** The label of a program's request. It is empty for the actions outside requests. */
   readonly request?: string | undefined;
+  /** As in `StoryRow`. */
   readonly taken?: number | undefined;
 }
 
@@ -120,11 +134,15 @@ export interface CostPlot {
 
 export interface RunFrame {
   readonly verdict: string | undefined;
+  /** Present if the page has simulated the run to its verdict. */
+  readonly checks?: Checks | undefined;
   readonly failure: Failure | undefined;
   /** The report of the failure. Undefined if there is no failure, or if the states of the run are not known. */
   readonly report: PageReport | undefined;
   /** Present with a failure. */
   readonly selected?: SelectedStep | undefined;
+  /** Which step of the line is selected. It has `taken` only if some steps of the run have no line of their own. */
+  readonly choice?: RowChoice;
   readonly participants?: Participants | undefined;
   readonly request?: RequestStory | undefined;
   /** The source of the selected step. Undefined if the page has no source. */
@@ -142,10 +160,30 @@ export interface RunFrame {
   readonly branch: string;
   readonly branches: readonly string[];
   readonly actions: readonly Action[];
+  /** The branches that are not shown, for the address. */
+  readonly others: readonly { readonly name: string; readonly actions: readonly Action[] }[];
   readonly comparison: Comparison | undefined;
   readonly lesson: LessonFrame | undefined;
   /** Present while the run waits for the user's next step. */
   readonly hand?: HandFrame | undefined;
+}
+
+/** What the verdict of a run rests on. */
+export interface Checks {
+  readonly checked: readonly string[];
+  /** The checks to which the run gave nothing to check. */
+  readonly idle: readonly string[];
+  readonly operations: number;
+  readonly answered: number;
+  /** The user's last requests at the end of the run. The next field counts the earlier ones. */
+  readonly asks: readonly AskRow[];
+  readonly earlier: number;
+}
+
+export interface AskRow extends ManualRequest {
+  readonly answer: string | undefined;
+  /** For a write, at the end of a run: whether the nodes have applied it. Undefined if that is not known. */
+  readonly tookEffect?: boolean | undefined;
 }
 
 export interface PageReport extends FailureReport {
@@ -159,8 +197,6 @@ export interface PageReport extends FailureReport {
 export interface PageRow extends StoryRow {
   /** The simulator's time, for a step that may lie between two lines of the trace. */
   readonly atUs?: number | undefined;
-  /** For a step of the user's code: the number of such steps up to and including it. */
-  readonly taken?: number | undefined;
   /** The fields that the broken property reads, and that no later step of this node changes. */
   readonly lastChange?: string;
 }
@@ -175,7 +211,6 @@ export interface Participants {
 export interface SelectedStep {
   readonly title: string;
   /** As in its row. */
-  readonly atUs?: number;
   readonly taken?: number;
   readonly input: string;
   readonly outputs: readonly string[];
@@ -254,8 +289,16 @@ export interface Mark {
 export interface ClusterPicture {
   readonly nodes: readonly NodePicture[];
   readonly flights: readonly Flight[];
-  /** Pairs of nodes, the lower first, with the index of the fault that cuts their link in one direction or both. */
-  readonly cuts: readonly { readonly from: number; readonly to: number; readonly fault: number }[];
+  readonly cuts: readonly Cut[];
+}
+
+/** Two nodes, the lower first, with the index of a fault that cuts their link in one direction or both. */
+export interface Cut {
+  readonly from: number;
+  readonly to: number;
+  readonly fault: number;
+  /** Whether the fault is about this link alone. */
+  readonly isOfLink?: boolean;
 }
 
 export interface NodePicture extends Required<Drawing> {
@@ -339,7 +382,13 @@ export interface Controls {
   readonly requests: 'keys' | 'drawn' | 'none';
   readonly canChangeMembers: boolean;
   readonly faults: readonly ActiveFault[];
-  readonly asks: readonly (ManualRequest & { readonly answer: string | undefined })[];
+  /** Whether a request can still be sent at this moment. */
+  readonly canAsk: boolean;
+  /** Whether the user has ended the faults, and can go on from there. */
+  readonly canResume: boolean;
+  /** The number of simulated clients. */
+  readonly clients: number;
+  readonly asks: readonly AskRow[];
   readonly nextId: number;
 }
 

@@ -37,6 +37,7 @@ export function recordedSession(bug: BugNotes, report: FailureReport): Session {
     branch: '',
     branches: [],
     actions: [],
+    others: [],
     comparison: undefined,
     lesson: undefined,
   };
@@ -64,6 +65,7 @@ export function recordedSession(bug: BugNotes, report: FailureReport): Session {
         cluster: { nodes: [], flights: [], cuts: [] },
         run: {
           ...run,
+          choice: { request: position.request },
           selected: actions && { title: `Step ${at.n}`, ...actions },
           participants: participantsIn(lastActions({ rows: allRowsOf(report), n: at.n })),
         },

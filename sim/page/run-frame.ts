@@ -3,11 +3,11 @@
 import type { Wording } from '../scenario/wording.js';
 import { byHandOf } from '../system/by-hand.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
-import { BARE, briefEffect } from '../trace/brief-words.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateAt } from '../trace/timeline.js';
 import { activeFaults, lastingFaults } from './active-faults.js';
 import { canUndo, type Branch, type Branches } from './branches.js';
+import { askRow, asksOf, checksOf } from './checks.js';
 import { describePlace, lineNoun, timeAt } from './clock.js';
 import { clusterPicture } from './cluster-picture.js';
 import { changesBetween, clip, stateDetails, stepDetails } from './details.js';
@@ -19,6 +19,7 @@ import type { Comparison, Controls, Frame, LessonFrame, Mark, Position, View } f
 import { countWhile, locate, type RunRecord } from './run.js';
 import { scheduledStepAt } from './scheduled-step.js';
 import { selectedStep } from './selected-step.js';
+import { hasStepsWithoutLines, select } from './selection.js';
 import type { SourceReader } from './source.js';
 import { accountOfRun } from './story.js';
 import { wordsOf } from './words.js';
@@ -47,18 +48,16 @@ export function runFrame(
   } = branches;
   const { record, hand } = shown.run;
   const { timeline, endUs, isOver, verdict, failure, calls } = record;
-  const at = placeIn(record, view.position);
-  const { n } = at;
+  const account = shown.run.account ?? accountOfRun(shown.run, origin?.system, isOfGallery);
+  const chosen = select(record, account, view.position);
+  const { n, request } = chosen;
+  const at = { n, atUs: chosen.atUs };
   const groups = groupsAt(record, n);
   const group = groups.includes(view.group) ? view.group : 1;
   const called = countWhile(calls, (call) => call.n <= n);
   const cluster = clusterPicture(record, at, group);
-  const account = shown.run.account ?? accountOfRun(shown.run, origin?.system, isOfGallery);
   const evidence = shown.run.evidence ?? evidenceOf(record, account, reader);
-  const request =
-    view.choice?.request ??
-    account?.report.rows.find(({ step, mark }) => step === n && mark !== undefined)?.request;
-  const chosen = { ...at, taken: view.choice?.taken };
+  const requested = evidence?.requestAt(chosen, request);
   const form = formOfSubject(timeline.subject);
   const say = wordingOf(timeline.subject, account?.timeScale);
   return {
@@ -76,11 +75,16 @@ export function runFrame(
     cluster,
     run: {
       verdict,
+      checks: origin && checksOf(record, origin.system),
       failure,
       report: account?.report,
       selected: failure && selectedStep(timeline, account, chosen, cluster.nodes),
       participants: account && participantsAt(form, account, chosen),
-      request: evidence?.requestAt(chosen, request),
+      choice: {
+        ...(account && hasStepsWithoutLines(account) && { taken: chosen.taken }),
+        request: request ?? requested?.label,
+      },
+      request: requested,
       sources: evidence?.sourcesAt(chosen, request),
       failureSource: evidence?.failureSource(),
       times: Object.fromEntries(
@@ -101,6 +105,7 @@ export function runFrame(
       branch: shown.name,
       branches: all.map(({ name }) => name),
       actions: shown.actions,
+      others: all.filter((other) => other !== shown).map(({ name, actions }) => ({ name, actions })),
       comparison: compared && compare(record, compared, at, { ...view, group }),
     },
   };
@@ -144,9 +149,11 @@ function controlsAt(
   isOpenEnded: boolean,
   say: Wording,
 ): Controls {
-  const { timeline, answers } = branch.run.record;
-  const { calm, settings, schedule, interventions = [] } = timeline.trace.header.scenario;
-  const asks = interventions.filter((one) => one.type === 'Ask');
+  const { record } = branch.run;
+  const { timeline, failure, endUs } = record;
+  const { calm, settings, schedule, workload } = timeline.trace.header.scenario;
+  const asks = asksOf(record);
+  const byHand = byHandOf(system);
   const isCalm = atUs + 1_000 >= calm.atMs * 1_000;
   return {
     isCalm,
@@ -154,19 +161,18 @@ function controlsAt(
     canFinish: schedule === undefined ? isOpenEnded && !isCalm : branch.run.hand !== undefined,
     canStepByHand: system.rules?.hasSchedules === true,
     canUndo: canUndo(branch),
-    requests:
-      byHandOf(system)?.requests ?? ((system.ask ?? system.entities) === undefined ? 'none' : 'drawn'),
+    // A user's checks may expect that the final reads show every write, so a later request could break them.
+    canAsk: (!isCalm || byHand !== undefined) && (failure === undefined || atUs < endUs),
+    canResume: isOpenEnded && schedule === undefined && branch.actions.some(({ type }) => type === 'Finish'),
+    clients: workload.clients,
+    requests: byHand?.requests ?? ((system.ask ?? system.entities) === undefined ? 'none' : 'drawn'),
     canChangeMembers: system.rules?.orders?.(settings) === 'members',
-    faults: [...activeFaults(timeline, atUs, say), ...lastingFaults(branch.run.record, atUs, say)],
+    faults: [...activeFaults(timeline, atUs, say), ...lastingFaults(record, atUs, say)],
     nextId: Math.max(0, ...asks.map(({ id }) => id)) + 1,
     asks: asks
       .filter((ask) => ask.atUs <= atUs)
       .slice(-MAX_CALLS)
-      .map((ask) => {
-        const heard = answers.find((one) => one.ask === ask && one.atUs <= atUs);
-        const reply = { type: 'Reply', token: 0, answer: heard?.answer } as const;
-        return { ...ask, answer: heard && clip(briefEffect(timeline.subject, reply, BARE)) };
-      }),
+      .map((ask) => askRow(record, ask, atUs)),
   };
 }
 

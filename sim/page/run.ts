@@ -5,6 +5,7 @@ import type { LastingRecord } from '../scenario/lasting.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { Waiting } from '../schedule/mail.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
+import type { Report } from '../system/run-report.js';
 import { BARE, briefEffect, briefEvent } from '../trace/brief-words.js';
 import { followCauses, type Causes } from '../trace/causes.js';
 import { TRACE_FORMAT, type TraceLine } from '../trace/record.js';
@@ -46,6 +47,8 @@ export interface RunRecord {
   isOver: boolean;
   verdict: string | undefined;
   failure: Failure | undefined;
+  /** The report of a simulated run that has ended. */
+  report?: Report;
   /** The lasting condition, as far as the run has come. A replayed run has it only in its failure. */
   lasting?: LastingRecord | undefined;
   /** While the user chooses the steps: the messages that can still be delivered. */

@@ -12,8 +12,10 @@ import { describeInput } from '../trace/line-text.js';
 import { stateBefore, type Timeline } from '../trace/timeline.js';
 import type { Account } from './account.js';
 import { lineNoun, stepsTaken } from './clock.js';
-import { fieldTexts } from './cluster-picture.js';
+import { fieldText, orderedFields } from './cluster-picture.js';
 import type { NodePicture, Position, SelectedStep } from './protocol.js';
+import { thrownAt } from './selection.js';
+import { OTHER_FIELDS, shownFields } from './shown-fields.js';
 import { capitalized } from './words.js';
 
 const MAX_OUTPUTS = 4;
@@ -29,14 +31,20 @@ export function selectedStep(
   nodes: readonly NodePicture[],
 ): SelectedStep | undefined {
   const { subject, trace } = timeline;
+  const thrown = account && thrownAt(account, at);
+  if (thrown !== undefined)
+    return {
+      ...inWords(thrown.parts),
+      title: `The step that fails, on ${thrown.who}`,
+      taken: thrown.taken ?? 0,
+    };
+  const own = account && userStep(account, at);
+  if (own !== undefined) return own;
   const line = trace.lines[at.n - 1];
   if (line === undefined) return undefined;
   const title = `${capitalized(lineNoun(account))} ${at.n}, on ${wordingOf(subject).member(line.node)}`;
   const texts = account && formOfSubject(subject).textsOfLine?.(allRowsOf(account.report), at.n);
-  const told =
-    texts === undefined
-      ? account && (userStep(account, at) ?? nodeStep(timeline, at.n, nodes))
-      : stepOfTexts(texts);
+  const told = texts === undefined ? account && nodeStep(timeline, at.n, nodes) : stepOfTexts(texts);
   return { title, ...(told ?? inWords([describeInput(line), ...('did' in line ? line.did : [])])) };
 }
 
@@ -50,7 +58,7 @@ function userStep({ steps }: Account, at: Required<Position>): SelectedStep | un
   const step = steps[taken - 1];
   if (step?.line !== at.n) return undefined;
   const { parts, fields } = step.content();
-  return { ...inWords(parts), title: `Step ${step.step}, on ${step.who}`, atUs: step.atUs, taken, fields };
+  return { ...inWords(parts), title: `Step ${step.step}, on ${step.who}`, taken, fields };
 }
 
 function inWords(texts: readonly string[]): Untitled {
@@ -78,19 +86,18 @@ function nodeStep(timeline: Timeline, n: number, nodes: readonly NodePicture[]):
   // The fields of actors are shown even if `describe.draw` has chosen other columns for the table.
   const drawn = actorsOf(after) === undefined ? nodes.find(({ node }) => node === line.node) : undefined;
   const changes = step.changes.map((change) => oneLine(change.text()));
-  const old = new Map(drawn === undefined ? fieldTexts(subject, before ?? after) : []);
+  const old = new Map(orderedFields(subject, before ?? after));
+  const isChanged = (name: string, value: unknown): boolean =>
+    step.changes.some((change) => change.name === name) ||
+    (old.get(name) !== value && fieldText(subject, old.get(name)) !== fieldText(subject, value));
   return {
     input: oneLine(inputs.join('; ') || describeInput(line)),
     outputs: atMost(outputs, MAX_OUTPUTS, 'effects'),
     changes: atMost(changes, MAX_CHANGES, 'changes'),
-    fields: (drawn === undefined ? fieldTexts(subject, after) : Object.entries(drawn.facts)).map(
-      ([name, text]) => ({
-        name,
-        text: String(text),
-        isChanged:
-          drawn?.changed?.includes(name) ??
-          (old.get(name) !== text || step.changes.some((change) => change.name === name)),
-      }),
-    ),
+    // A table that is cut may lack the field that has changed.
+    fields:
+      drawn === undefined || OTHER_FIELDS in drawn.facts
+        ? shownFields(orderedFields(subject, after), isChanged, (value) => fieldText(subject, value))
+        : shownFields(Object.entries(drawn.facts), (name) => drawn.changed?.includes(name) === true, String),
   };
 }

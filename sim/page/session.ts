@@ -1,12 +1,12 @@
 /** The state and the commands of the page, independent of a browser. The host calls `approach` and `work` for as long as it has time. */
 
 import type { Scenario } from '../scenario/scenario.js';
-import type { Command, Position, View } from './protocol.js';
+import type { Command, Position, Selection, View } from './protocol.js';
 import type { Picture } from './run-frame.js';
 
 export interface Session {
   /** The position that is shown first. */
-  readonly start: Position;
+  readonly start: Selection;
   /** Returns the new position, if the command moves it. @throws Error that says why nothing was changed. */
   handle(command: Command): Position | undefined;
   /** Does a small part of the work that is needed to show a position. Returns false if none was left. */

@@ -29,8 +29,9 @@ export function simulatedRun(system: AnySystem, scenario: Scenario, toEnd: boole
     // Set first, so that the run counts as over if the system throws.
     record.isOver = true;
     if (surround(() => run.advance(record.endUs))) {
-      const { verdict, failure, excuse } = surround(() => run.report());
-      Object.assign(record, { verdict, failure, endUs: nowUs() });
+      const report = surround(() => run.report());
+      const { verdict, failure, excuse } = report;
+      Object.assign(record, { report, verdict, failure, endUs: nowUs() });
       if (excuse !== undefined) record.notes.push(`Note on the verdict: ${excuse}.`);
     } else if (lines.length > MAX_EVENTS) {
       record.notes.push(

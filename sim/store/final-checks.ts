@@ -27,7 +27,7 @@ import type { DateRules } from './check/date-rules.js';
 import type { ClientOperation } from './client-history/history.js';
 import { keepsToDrift, wallSpreadOf } from './leases.js';
 import { keyHistory, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
-import { hasManualTransaction } from './manual.js';
+import { hasManualTransaction, withTypedValues } from './manual.js';
 import { nodeOptionsOf, reclaimsOf } from './node-options.js';
 import type { RangeHooks } from './ranges/run-hooks.js';
 import { checkConvergence, type NodeWorld } from './replicas.js';
@@ -79,7 +79,8 @@ export function judgeRun(
     failureBy(() => checkWriters(observed, references), context.nowUs()) ??
     failureBy(() => backups?.check(), context.nowUs());
   if (failure !== undefined) return { verdict: 'invalid', failure };
-  const complete = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));
+  const own = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));
+  const complete = scenario.interventions === undefined ? own : own.map(withTypedValues);
   const checked = checkLinearizable(reclaims === 'entries' ? removingModel : keyValueModel, complete, {
     maxSteps: scenario.budgets.maxCheckSteps,
   });

@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../core/machine/units.js';
 import { isClientAnswer, type NodeAnswer, type NodeRequest } from '../../core/messages/admin.js';
-import type { ClientAnswer, Operation, RequestId } from '../../core/operations/command.js';
+import type { ClientAnswer, Operation } from '../../core/operations/command.js';
 import { SequenceCode } from '../../core/operations/sequence-command.js';
 import type { Operation as Done } from '../check/linearizability/history.js';
 import type { KeyValueInput, KeyValueOutput } from '../check/linearizability/key-value-operations.js';
@@ -12,7 +12,7 @@ import { PropertyBroken } from '../world/state.js';
 import { isErrored, isInvalid, isPutOff } from './check/reference.js';
 import { isRefusedForSpace } from './check/space-rules.js';
 import { noteStamp, type Stamps } from './check/stamps.js';
-import { manualRequest } from './manual.js';
+import { manualRequest, requestIdOf } from './manual.js';
 import { createMarking } from './marked-attempts.js';
 import { drawOperation, isStale, toOperation, toOutput, type Seen } from './operations.js';
 import { BUCKET_KEYS, plainKey } from './ranges/keys.js';
@@ -83,8 +83,7 @@ export function keyValueLoad(
       return { key: '', input: { type: 'service', operation: asked } };
     },
     toRequest: ({ key, input }, name) => ({
-      // The clients of entities have the same names.
-      requestId: `${settings.entities === true ? 'k' : 'c'}:${name}` as RequestId,
+      requestId: requestIdOf(settings, name),
       operation: input.type === 'service' ? input.operation : toOperation({ key, input }),
       ...(input.type === 'service' && 'erases' in input.operation && { isInternal: true }),
     }),

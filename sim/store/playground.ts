@@ -3,13 +3,14 @@
 import { DEFAULT_TUNING } from '../../core/settings/tuning.js';
 import { PLAYGROUND_MS, type PageHooks } from '../system/by-hand.js';
 import { STORE_SYSTEM } from '../system/forms.js';
+import { tookEffect } from './manual.js';
 import type { KeyValueScenario, NodeSettings } from './settings.js';
 
 /** A copy of the store under another name is a system of its own, which the store's scenarios do not fit. */
 export const STORE_ON_PAGE: PageHooks = {
   byHand: ({ name }) =>
     name === STORE_SYSTEM
-      ? { requests: 'keys', playground: (plan) => slowCluster({ ...plan, clients: 1 }) }
+      ? { requests: 'keys', playground: (plan) => slowCluster({ ...plan, clients: 1 }), tookEffect }
       : undefined,
 };
 

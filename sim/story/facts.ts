@@ -48,7 +48,9 @@ export interface RunFacts {
   /** Maps the trace line of each crash to the trace lines of the steps whose unsynced writes the crash lost. */
   readonly lostWrites?: ReadonlyMap<number, readonly number[]>;
   /** The step that threw an exception. The trace has no line for that step. `events` is empty if the node threw at its start. */
-  readonly thrown?: { readonly node: number; readonly events: readonly AnyEvent[] } | undefined;
+  readonly thrown?:
+    | { readonly node: number; readonly events: readonly AnyEvent[]; readonly again: () => unknown }
+    | undefined;
   /** The first trace line at which the system without its variant would have done something else. */
   readonly divergence?: number | undefined;
   /** For a failure in a spike: how the system without its variant fares. */

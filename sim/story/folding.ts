@@ -21,14 +21,21 @@ const PATH_PARTS = 2;
 /**
  * Of a loop of rows that differ only in their numbers, the first and the last round stay.
  *
- * @param text of the failure. The first row with each of its values stays too.
+ * @param text of the failure. The first row with each of its values stays too, and so do the steps that the last or a marked row cites.
  */
 export function foldLoops(entries: readonly Entry[], text: string): readonly Entry[] {
   const rows = entries.toSorted((a, b) => a.atUs - b.atUs || a.place - b.place);
   const values = rows.map(({ parts }) => valuesIn(parts.join(' ')));
+  const last = rows.findLastIndex(({ step }) => step !== undefined);
   const cited = new Set(valuesIn(text).map((value) => values.findIndex((own) => own.includes(value))));
+  const named = rows.flatMap((row, place) =>
+    row.mark !== undefined || place === last ? (row.cites ?? []) : [],
+  );
   const shapes = rows.map((row, place) =>
-    row.step === undefined || (row.mark ?? row.fault) !== undefined || cited.has(place)
+    row.step === undefined ||
+    named.includes(row.step) ||
+    (row.mark ?? row.fault) !== undefined ||
+    cited.has(place)
       ? undefined
       : shapeOf(row),
   );

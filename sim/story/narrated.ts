@@ -44,11 +44,12 @@ export function narratedStory(timeline: Timeline, facts: RunFacts, { steps }: Na
   );
   const endUs = facts.stall === undefined ? (last?.atUs ?? 0) : Infinity;
   const faults = faultStory(timeline, facts, { focusUs: last?.atUs ?? 0, endUs });
+  const ids = new Map(steps.filter(({ step }) => step !== undefined).map((step, i) => [step, i + 1]));
   const entries = told
-    .map((step) => ({ ...step, parts: step.parts() }))
-    .map(({ atUs, atMs, line, step, sentIn, who, parts }): Entry => ({
-      ...(step !== undefined && { step, line }),
-      ...(sentIn !== undefined && { sentIn: [sentIn] }),
+    .map((step) => ({ ...step, parts: step.parts(), taken: ids.get(step) ?? 0 }))
+    .map(({ atUs, atMs, line, step, taken, sentIn, who, parts }): Entry => ({
+      ...(step !== undefined && { step, line, taken }),
+      ...(sentIn !== undefined && { sentIn: [sentIn], cites: [sentIn] }),
       atUs,
       atMs,
       place: line,

@@ -10,6 +10,8 @@ export interface StoryRow {
   readonly step?: number;
   /** The row's line in the trace, if that differs from `step`. Entities count their own steps. */
   readonly line?: number;
+  /** The id of a step that has no trace line of its own: a call of the user's code, or a step that has thrown. They count from 1. */
+  readonly taken?: number;
   /** The trace line in which the step's write became durable, if this row also stands for that line. */
   readonly syncStep?: number;
   /** The steps that sent the messages which this step got. */
@@ -39,6 +41,8 @@ export interface Entry extends StoryRow {
   /** Whether a remark says that the end of a process or a power cut has interrupted the step. */
   readonly isCutByEnd?: boolean;
   readonly traits?: Traits;
+  /** The earlier steps that the row's text names. */
+  readonly cites?: readonly number[];
 }
 
 /** What the search for repeated steps needs to know about a step. */
@@ -90,7 +94,7 @@ export function rowsOf(entries: readonly Entry[]): readonly StoryRow[] {
     );
   return entries
     .toSorted((a, b) => a.atUs - b.atUs || a.place - b.place)
-    .map(({ atUs: _atUs, place: _place, isCutByEnd: _isCut, traits: _traits, ...row }) => ({
+    .map(({ atUs: _atUs, place: _place, isCutByEnd: _isCut, traits: _traits, cites: _cites, ...row }) => ({
       ...row,
       who: oneLine(row.who, MAX_WHO_CHARS),
       parts: atMost(row.parts, MAX_PARTS, 'parts').map((part) => oneLine(part)),

@@ -51,10 +51,32 @@ export function stepEntries(
       sentIn:
         findCauses(timeline).ofEvents[n - 1]?.flatMap((cause) => (cause.type === 'Sent' ? cause.n : [])) ??
         [],
+      cites: citedBy(timeline, facts, step).map((line) => rows.get(line) ?? line),
       ...(step.synced && { syncStep: step.synced.line.n }),
       ...entryAt(at, n, wordingOf(timeline.subject).member(node), parts),
     };
   });
+}
+
+/** The lines that the row of a step names: those of its messages, writes and requests. */
+export function citedBy(
+  timeline: Timeline,
+  facts: RunFacts,
+  { moment, synced }: StoryStep,
+): readonly number[] {
+  const causes = findCauses(timeline);
+  const { n } = moment.line;
+  const inputs = (causes.ofEvents[n - 1] ?? []).filter(({ type }) => type === 'Sent' || type === 'Written');
+  const requests = [moment, synced ?? []]
+    .flat()
+    .flatMap(({ line, effects }) =>
+      effects.flatMap((effect) =>
+        effect.type === 'Reply' ? (requestOf(causes, line.n, effect.token) ?? []) : [],
+      ),
+    );
+  return [...inputs.flatMap(linesBehind), ...requests, ...(facts.lostWrites?.get(n) ?? [])].filter(
+    (line) => line < n,
+  );
 }
 
 function traitsOfRepeat(
@@ -98,6 +120,7 @@ export function thrownEntries({ subject, trace }: Timeline, { thrown }: RunFacts
   return [
     {
       ...entryAt(trace.header.failure?.atUs ?? 0, Infinity, wordingOf(subject).member(thrown.node), parts),
+      taken: 1,
       mark: 'this step fails',
     },
   ];
@@ -230,10 +253,17 @@ function describeOutputs(context: StepContext, { line, effects, after }: Moment)
   }
   const sends = [...alike].map(([text, all]) => {
     const isTold = ({ receipts }: Sent): boolean => receipts.some((n) => rows.has(n));
-    const targets = all.map((sent) => {
-      if (traffic.isLost(sent)) return `${sent.to} (never arrives)`;
+    const fates = all.map((sent) => {
+      if (traffic.isLost(sent))
+        return isThrownAt(context.facts, sent) ? undefined : (['never arrives', 'at'] as const);
       const fate = isTold(sent) || !context.tellsFates ? undefined : traffic.fateOf(sent);
-      return fate === undefined ? sent.to : `${sent.to} (${fate})`;
+      return fate === undefined ? undefined : ([fate, 'to'] as const);
+    });
+    // A remark after a list of nodes would seem to be about all of them.
+    const targets = all.map(({ to }, i) => {
+      const [fate, preposition] = fates[i] ?? [];
+      if (fate === undefined) return to;
+      return i > 0 && fates[i - 1] === undefined ? `${to} (${fate} ${preposition} ${to})` : `${to} (${fate})`;
     });
     const isHeld = effects.some(
       (effect) =>
@@ -252,6 +282,16 @@ function describeOutputs(context: StepContext, { line, effects, after }: Moment)
     return `answers ${requestsIn(subject, request, effect.token).join()}${context.tellsFates ? ` (step ${asked})` : ''} with ${answer}`;
   });
   return [...atMost(others, MAX_OUTPUTS, 'answers'), ...atMost(sends, MAX_OUTPUTS, 'messages')];
+}
+
+/** The step that has thrown has no line in the trace, so its messages have no receipt. */
+function isThrownAt({ thrown }: RunFacts, { from, to, message }: Sent): boolean {
+  return (
+    thrown?.node === to &&
+    thrown.events.some(
+      (event) => event.type === 'MessageReceived' && event.from === from && event.message === message,
+    )
+  );
 }
 
 /** The place of a step's first request among the parts of its row; -1 if the row does not show it. */

@@ -12,19 +12,28 @@ import { idleRepeats, knownKinds, withFolded, type Folds } from './folding.js';
 import { describeHidden } from './hidden-fields.js';
 import { trafficOf, type Traffic } from './messages.js';
 import { CHOSEN_STEPS, counted, MAX_STEPS, type Entry, type Story } from './rows.js';
-import { stepEntries, thrownEntries } from './step-words.js';
+import { citedBy, stepEntries, thrownEntries } from './step-words.js';
 import { linesOfStep, stepsOf, type StoryStep } from './steps.js';
 import { kindOf, weighSteps } from './weights.js';
 
 /** In a long run, steps are chosen only from this many trace lines before and after the line that the failure is about. */
 const [LINES_BEFORE, LINES_AFTER] = [2_000, 500];
 const [CALM_LINES, CALM_STEPS] = [600, 50];
+const MAX_CITED = 12;
 
 export function machineStory(timeline: Timeline, facts: RunFacts): Story {
   if (lastLine(timeline) === 0) return { entries: thrownEntries(timeline, facts), leftOut: [] };
   const traffic = trafficOf(timeline);
   const focus = focusOf(timeline, facts);
-  const steps = everyStep(timeline, focus.until) ?? chooseSteps(timeline, traffic, facts, focus);
+  const chosen = everyStep(timeline, focus.until) ?? chooseSteps(timeline, traffic, facts, focus);
+  const last = Math.max(...chosen.map(({ moment }) => moment.line.n));
+  // A reader begins at the marked or the last row, and follows the steps that it names.
+  const cited = chosen
+    .filter((step) => linesOfStep(step).some((n) => n === focus.n || n === last))
+    .flatMap((step) => citedBy(timeline, facts, step));
+  const told = new Set(chosen.flatMap(linesOfStep));
+  const missing = [...new Set(cited)].filter((n) => !told.has(n)).slice(-MAX_CITED);
+  const steps = [...chosen, ...missing.flatMap((n) => stepsOf(timeline, n, n, 'every field'))];
   const timeOf = (n: number): number => momentAt(timeline, n).line.at;
   const endUs = facts.stall === undefined ? timeOf(focus.until) : Infinity;
   const faults = faultStory(timeline, facts, { focusUs: timeOf(focus.n), endUs, traffic });
@@ -41,7 +50,12 @@ export function machineStory(timeline: Timeline, facts: RunFacts): Story {
     });
     return [...faults.entries, ...entries, ...thrownEntries(timeline, facts)];
   };
-  const folds = foldsOf(timeline, traffic, facts, steps, [focus.n, ...focus.also, facts.divergence ?? 0]);
+  const folds = foldsOf(timeline, traffic, facts, steps, [
+    focus.n,
+    ...focus.also,
+    facts.divergence ?? 0,
+    ...cited,
+  ]);
   return {
     entries: rowsWith(
       steps.filter(({ moment }) => !folds.has(moment.line.n)),

@@ -257,7 +257,7 @@ function notingThrows(
   note: (thrown: RunFacts['thrown']) => void,
 ): (machine: AnyMachine, node: number) => AnyMachine {
   function noting<Result>(node: number, events: Moment['events'], take: () => Result): Result {
-    note({ node, events });
+    note({ node, events, again: take });
     const result = take();
     note(undefined);
     return result;

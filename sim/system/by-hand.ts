@@ -1,5 +1,6 @@
 /** A system can say how the user of the page drives it. It has that in `toolHooks`. */
 
+import type { ManualRequest } from '../scenario/intervention.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { formOf } from './form-of.js';
 import type { AnySystem } from './system.js';
@@ -12,6 +13,12 @@ export interface ByHand {
   readonly requests: 'keys';
   /** A scenario without faults, into which the user injects them. */
   playground(plan: { readonly nodes?: number; readonly seed?: number }): Scenario;
+  /** Whether nodes with these states have applied a write. Undefined for another request, or if the states do not tell. */
+  readonly tookEffect: (
+    ask: ManualRequest,
+    states: readonly unknown[],
+    scenario: Scenario,
+  ) => boolean | undefined;
 }
 
 export interface PageHooks {

@@ -126,7 +126,7 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
     states = new Map(states).set(name, drafts.finishDraft(draft));
     around.narrator?.received(attempt, before, states.get(name), shown, again);
     around.changed(
-      `${name} gets ${utf8Text(input)} with the key …${key.slice(-KEY_SHOWN)} -> ${typeof shown === 'string' ? shown : utf8Text(shown)}`,
+      `${name} gets ${utf8Text(input)} with the key ${JSON.stringify(key)} -> ${typeof shown === 'string' ? shown : utf8Text(shown)}`,
       again,
     );
     return outcome;
@@ -195,8 +195,6 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
     },
   };
 }
-
-const KEY_SHOWN = 8;
 
 function stored(result: unknown): Uint8Array | AttemptFailure {
   try {

@@ -6,6 +6,7 @@
  */
 
 import { isDate, textOfDate } from '../../core/data/date.js';
+import { utf8Text } from '../../core/data/utf8.js';
 import type { Contents } from './subject.js';
 
 export type Unfold = (value: unknown) => Contents | undefined;
@@ -78,12 +79,25 @@ function showItems(count: number, brackets: string, depth: number, item: (i: num
 }
 
 function showBytes(bytes: Uint8Array): string {
-  const shown = Array.from(bytes.subarray(0, 16));
-  const rest = bytes.length > shown.length ? '…' : '';
-  const text = shown.every((byte) => byte >= 0x20 && byte < 0x7f)
-    ? `"${String.fromCharCode(...shown)}${rest}"`
-    : `${shown.map((byte) => byte.toString(16).padStart(2, '0')).join('')}${rest}`;
-  return bytes.length === 0 ? '0 bytes' : `${bytes.length} bytes ${text}`;
+  const rest = bytes.length > SHOWN_BYTES ? '…' : '';
+  const text = leadingText(bytes, SHOWN_BYTES);
+  const shown = text === undefined ? `${leadingHex(bytes, SHOWN_BYTES)}${rest}` : `"${text}${rest}"`;
+  return bytes.length === 0 ? '0 bytes' : `${bytes.length} bytes ${shown}`;
+}
+
+const SHOWN_BYTES = 16;
+
+/** The whole characters in the first `most` bytes. Undefined unless they are UTF-8, and can be printed. */
+export function leadingText(bytes: Uint8Array, most: number): string | undefined {
+  let end = most;
+  // A character has up to three continuation bytes.
+  while (end > most - 3 && ((bytes[end] ?? 0) & 0xc0) === 0x80 && (bytes[end - 1] ?? 0) >= 0x80) end -= 1;
+  const text = utf8Text(bytes.subarray(0, end));
+  return text === undefined || /[\p{Cc}\p{Cf}\p{Co}\p{Zl}\p{Zp}]/u.test(text) ? undefined : text;
+}
+
+export function leadingHex(bytes: Uint8Array, most: number): string {
+  return Array.from(bytes.subarray(0, most), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 export type PathStep = string | number;

@@ -11,6 +11,11 @@ import { ask } from '../world/client-link.js';
 import { callAt, type World } from '../world/state.js';
 import type { Client, Load } from './load.js';
 
+/** The name under which all attempts of a request are sent. */
+export function nameOfManual(others: number, { id }: ManualRequest): string {
+  return `${others + id}:1`;
+}
+
 /** @param others the number of the workload's clients. The manual clients are numbered after them. */
 export function startManualClients<S, M, Q, A, D, I, O>(
   world: World<S, M, Q, A, D>,
@@ -38,7 +43,7 @@ export function startManualClients<S, M, Q, A, D, I, O>(
           for (const listener of world.listeners) listener.answered?.(attempt, answer);
         });
     }
-    const request = load.toRequest(drawn, `${number}:1`);
+    const request = load.toRequest(drawn, nameOfManual(others, first));
     const id = history.length;
     const open: Operation<I, O> = {
       id,

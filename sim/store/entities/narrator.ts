@@ -54,8 +54,8 @@ export function createNarrator(
   /** The number of the report's step that sent each message, by sender, id and kind. */
   const origins = new Map<string, number>();
   const arrived = new Set<string>();
-  /** The calls of effects by idempotency key. The keys are long, so the report shows a short `name` such as "key 1". */
-  const calls = new Map<string, { readonly name: string; readonly origin: number | undefined }>();
+  /** By idempotency key: the step that made the call. */
+  const calls = new Map<string, number | undefined>();
   /** By effect and input: the last step that called it. */
   const callers = new Map<string, number>();
   let count = 0;
@@ -180,16 +180,11 @@ export function createNarrator(
     parts: (what: string) => readonly string[],
     more?: Pick<NarratedStep, 'states' | 'again'>,
   ): void {
-    const call = calls.get(key) ?? {
-      name: `key ${calls.size + 1}`,
-      origin: callers.get(`${effect} ${utf8Text(input)}`),
-    };
-    calls.set(key, call);
+    if (!calls.has(key)) calls.set(key, callers.get(`${effect} ${utf8Text(input)}`));
+    const origin = calls.get(key);
     const describe = (): readonly string[] =>
-      parts(`${showPlain(input)} with ${call.name} (step ${call.origin})`).map((part) =>
-        part.replaceAll(key, call.name),
-      );
-    add(who, undefined, describe, call.origin, more);
+      parts(`${showPlain(input)} with the key ${briefData(key, MAX_VALUE_CHARS)} (step ${origin})`);
+    add(who, undefined, describe, origin, more);
   }
 
   function waits(): readonly string[] {

@@ -10,6 +10,7 @@ import { SequenceCode } from '../../../core/operations/sequence-command.js';
 import { TransactionCode } from '../../../core/operations/transaction-command.js';
 import { ScriptCode } from '../../../core/script/effects.js';
 import { SessionCode, type TransactionAnswer } from '../../../core/transactions/calls.js';
+import { leadingHex, leadingText } from '../../trace/show.js';
 
 type Family = NonNullable<(Outcome | TransactionAnswer)['family']> | 'key';
 
@@ -33,16 +34,14 @@ export function nameOfCode(family: Family | undefined, code: number): string {
     : found[0].replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }
 
-const MAX_CHARACTERS = 40;
+const MAX_BYTES = 40;
 
 /** Shows bytes as text. If they are not text, shows the first of them in hexadecimal. */
 export function describeBytes(bytes: Uint8Array | null): string {
   if (bytes === null) return 'null';
-  const shown = Array.from(bytes.subarray(0, MAX_CHARACTERS));
-  const rest = bytes.length > shown.length ? `… (${bytes.length} bytes)` : '';
-  return shown.every((byte) => byte >= 0x20 && byte < 0x7f)
-    ? `${JSON.stringify(String.fromCharCode(...shown))}${rest}`
-    : `0x${shown.map((byte) => byte.toString(16).padStart(2, '0')).join('')}${rest}`;
+  const rest = bytes.length > MAX_BYTES ? `… (${bytes.length} bytes)` : '';
+  const text = leadingText(bytes, MAX_BYTES);
+  return `${text === undefined ? `0x${leadingHex(bytes, MAX_BYTES)}` : JSON.stringify(text)}${rest}`;
 }
 
 const MAX_OF_JSON = 120;

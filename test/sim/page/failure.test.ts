@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineEntity } from '../../../core/index.js';
 import type { AnySystem } from '../../../sim/index.js';
-import { MAX_FIELDS } from '../../../sim/page/account.js';
 import { MAX_PARTICIPANTS, participantsIn } from '../../../sim/page/participants.js';
 import { positionOf } from '../../../sim/page/row-position.js';
+import { MAX_FIELDS } from '../../../sim/page/shown-fields.js';
 import { entitySystem } from '../../../sim/store/entities/system.js';
 import { allRowsOf } from '../../../sim/story/all-rows.js';
 import { bareReport } from '../../../sim/story/report.js';
@@ -16,7 +16,10 @@ import { fileOf, view } from './viewing.js';
 
 const counter = defineEntity({
   name: 'counter',
-  initial: { count: 0, ...Object.fromEntries(Array.from({ length: MAX_FIELDS }, (_, i) => [`f${i}`, [i]])) },
+  initial: {
+    ...Object.fromEntries(Array.from({ length: MAX_FIELDS + 3 }, (_, i) => [`f${i}`, [i]])),
+    count: 0,
+  },
   receive(state) {
     state.count += 1;
   },
@@ -43,7 +46,7 @@ describe.each(['cluster', 'no-cluster'])('a failure of entities with the profile
       const { place, run } = at(positionOf(row));
 
       expect(place).toMatch(new RegExp(`^Step ${row.step} of .*, ${describeMs(row.atMs)}$`));
-      expect(run.selected?.fields).toHaveLength(MAX_FIELDS);
+      expect(run.selected?.fields.slice(MAX_FIELDS)).toMatchObject([{ text: '4 more', isChanged: false }]);
       expect(run.participants?.rows).toContainEqual(
         expect.objectContaining({ who: row.who, step: row.step }),
       );
@@ -60,7 +63,6 @@ describe.each(['cluster', 'no-cluster'])('a failure of entities with the profile
     for (const row of steps) {
       const { run } = session.picture({
         position: positionOf(row),
-        choice: row,
         group: 1,
         node: 1,
         path: [],

@@ -5,7 +5,7 @@ import { recordRun } from '../store/trace/record-run.js';
 import { formatTrace } from '../../../sim/trace/record.js';
 import type { Intent } from '../../../sim/page/actions.js';
 import { openSession } from '../../../sim/page/open-session.js';
-import type { Frame, Position, RunFrame, Source } from '../../../sim/page/protocol.js';
+import type { Frame, RunFrame, Selection, Source } from '../../../sim/page/protocol.js';
 import type { SourceReader } from '../../../sim/page/source.js';
 
 /** A session that does all its work before it gives a frame. */
@@ -18,7 +18,7 @@ export function view(source: Source, own?: AnySystem, actions?: unknown, reader?
     [],
     reader,
   );
-  const at = (position: Position, node = 1) => {
+  const at = (position: Selection, node = 1) => {
     while (session.approach(position) || session.work() !== undefined);
     return session.picture({ position, group: 1, node, path: [] }) as Frame & { run: RunFrame };
   };

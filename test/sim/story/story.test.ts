@@ -65,7 +65,7 @@ describe('where a story leads', () => {
     const { run, report } = storyOf(system, quiet(system, [100, 200, 300], { faults: [isolation] }));
 
     const since = report.rows.find(({ atMs, who }) => atMs === 201 && who === 'node 1');
-    expect(since?.parts.join()).toContain('to 2, 3 (never arrives)');
+    expect(since?.parts.join()).toContain('to 2, 3 (never arrives at 3)');
     expect(report.waits[0]).toContain(`has been false since step ${since?.step};`);
     expect(run).not.toContain(' ^ ');
     expect(run).toContain('log: [1001] → [1001, 1003]');

@@ -18,13 +18,14 @@ import { CallsPanel, FlightsPanel, StatePanel, StepPanel } from './inspector.js'
 import { RingLegend } from './legend.js';
 import { LessonPanel } from './lesson.js';
 import { LoadPanels, PartitionsPanel, PlacementPanels } from './live.js';
-import { Choice, Panel } from './parts.js';
-import { look, type Player } from './player.js';
+import { Choice, Message, Panel } from './parts.js';
+import { look, update, type Player } from './player.js';
 import { Timeline } from './timeline.js';
+import { VerdictPanel } from './verdict.js';
 import { labelOf } from './words.js';
 
 export function App(player: Player): VNode {
-  const { frame, view, error, isBehind, isOpening } = player;
+  const { frame, view, error, notice, isBehind, isOpening } = player;
   return (
     <>
       <Header />
@@ -34,9 +35,10 @@ export function App(player: Player): VNode {
           {frame?.run && <BranchBar run={frame.run} atUs={frame.atUs} />}
         </div>
         {error !== undefined && (
-          <p class="error" role="alert">
-            {error}
-          </p>
+          <Message kind="error" role="alert" text={error} onClose={() => update({ error: undefined })} />
+        )}
+        {notice !== undefined && error === undefined && (
+          <Message kind="notice" role="status" text={notice} onClose={() => update({ notice: undefined })} />
         )}
         {frame && <Panels frame={frame} view={view} />}
       </main>
@@ -50,11 +52,7 @@ function Panels({ frame, view }: { readonly frame: Frame; readonly view: View })
   return (
     <>
       {run?.lesson && <LessonPanel lesson={run.lesson} />}
-      {run?.verdict !== undefined && run.failure === undefined && (
-        <p class="verdict" role="status">
-          The run has ended. Verdict: {run.verdict}.
-        </p>
-      )}
+      {run?.verdict !== undefined && run.failure === undefined && <VerdictPanel run={run} />}
       {run?.hand && <HandPanels frame={frame} hand={run.hand} />}
       {run?.failure ? (
         <FailurePanels frame={frame} run={run} failure={run.failure} />

@@ -75,6 +75,14 @@ export function BranchBar({
       {controls?.canFinish === true && (
         <button onClick={() => act({ type: 'Finish' })}>Heal and check</button>
       )}
+      {controls?.canResume === true && (
+        <button
+          title="Makes a branch in which the faults have ended, but the run goes on."
+          onClick={() => void send({ type: 'Resume' })}
+        >
+          Go on from the healing
+        </button>
+      )}
       {controls && (
         <button
           onClick={() =>

@@ -11,7 +11,7 @@ import type {
 import { capitalized } from '../../../../sim/page/words.js';
 import { lose, toggleLink } from './controls.js';
 import { Panel, Table } from './parts.js';
-import { look } from './player.js';
+import { look, player } from './player.js';
 import { labelOf, words } from './words.js';
 
 interface ClusterProps {
@@ -148,7 +148,7 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
         {pairs.map(([a, b]) => {
           const d = `M${placeOf(a).join()}L${placeOf(b).join()}`;
           return (
-            <g class="wire" onClick={() => controls?.isCalm === false && toggleLink(picture, a, b)}>
+            <g class="wire" onClick={() => controls?.isCalm === false && toggleLink(picture, controls, a, b)}>
               <title>{`Link ${labelOf(a)}–${labelOf(b)}`}</title>
               <path d={d} class={cuts.some(({ from, to }) => from === a && to === b) ? 'cut' : 'whole'} />
               <path d={d} class="target" />
@@ -162,11 +162,13 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
         {flights.map((flight) => (
           <circle
             r={7}
+            // A moving message would take a click that is meant for its link.
+            pointer-events={player.isPlaying ? 'none' : undefined}
             class={`flight ${kindOf(flight)}`}
             transform={`translate(${between(placeOf(flight.from), placeOf(flight.to), flight.progress, radius).join()})`}
-            onPointerDown={() => controls && lose(flight)}
+            onClick={() => controls && lose(flight)}
           >
-            <title>{flight.isWaiting ? `waits: ${flight.text}` : flight.text}</title>
+            <title>{flight.isWaiting ? `still on its way: ${flight.text}` : flight.text}</title>
           </circle>
         ))}
       </g>

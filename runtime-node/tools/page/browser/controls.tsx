@@ -2,25 +2,35 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { KEY_REQUESTS, type KeyRequest } from '../../../../sim/scenario/intervention.js';
+import { KEY_REQUESTS, type KeyRequest, type ManualRequest } from '../../../../sim/scenario/intervention.js';
 import type { NodeAction } from '../../../../sim/page/actions.js';
-import type { ClusterPicture, Controls, Flight, NodePicture } from '../../../../sim/page/protocol.js';
+import type { ClusterPicture, Controls, Cut, Flight, NodePicture } from '../../../../sim/page/protocol.js';
 import { capitalized } from '../../../../sim/page/words.js';
-import { act, send } from './player.js';
+import { act, player, send, update } from './player.js';
 import { labelOf, memberOf, words } from './words.js';
 
-export function toggleLink(cluster: ClusterPicture, node: number, other: number): void {
-  const fault = faultOfLink(cluster, node, other);
-  act(fault === undefined ? { type: 'Cut', node, other } : { type: 'End', fault });
+/** A link that a wider fault has cut stays as it is, because ending that fault would heal other links too. */
+export function toggleLink(cluster: ClusterPicture, { faults }: Controls, node: number, other: number): void {
+  const cuts = cutsOf(cluster, node, other);
+  const own = cuts.find(({ isOfLink }) => isOfLink);
+  const wider = faults.find(({ fault }) => fault === cuts[0]?.fault);
+  if (own !== undefined) act({ type: 'End', fault: own.fault });
+  else if (wider === undefined) act({ type: 'Cut', node, other });
+  else update({ notice: `This link is cut already: ${wider.text}. End that fault to restore the link.` });
 }
 
-function faultOfLink({ cuts }: ClusterPicture, a: number, b: number): number | undefined {
-  return cuts.find(({ from, to }) => from === Math.min(a, b) && to === Math.max(a, b))?.fault;
+function cutsOf({ cuts }: ClusterPicture, a: number, b: number): readonly Cut[] {
+  return cuts.filter(({ from, to }) => from === Math.min(a, b) && to === Math.max(a, b));
 }
 
-export function lose({ from, to, nth, sentUs, arrives }: Flight): void {
-  if (from !== 0 && arrives)
-    void send({ type: 'Act', action: { type: 'Lose', atUs: sentUs, from, to, nth } });
+export function lose({ from, to, nth, sentUs, arrives, type }: Flight): void {
+  if (from === 0 || !arrives) return;
+  const before = player.frame?.run?.branch;
+  void send({ type: 'Act', action: { type: 'Lose', atUs: sentUs, from, to, nth } }).then(({ frame }) => {
+    if (frame === undefined) return;
+    const what = `${type} from ${labelOf(from)} to ${labelOf(to)}`;
+    update({ notice: `In branch ${frame.run?.branch}, ${what} is lost. In branch ${before}, it arrives.` });
+  });
 }
 
 export function FaultControls({
@@ -38,7 +48,8 @@ export function FaultControls({
     const state = lasting ? `A condition lasts: ${lasting.text}.` : 'The faults of this run have ended here.';
     return (
       <p class="faint">
-        {state} Go back in time to add {lasting ? 'a fault' : 'one'}.
+        {state} {controls.canResume ? 'Click "Go on from the healing"' : 'Go back in time'} to add{' '}
+        {lasting ? 'a fault' : 'one'}.
       </p>
     );
   }
@@ -47,7 +58,7 @@ export function FaultControls({
   const button = (type: NodeAction, begin: string, end = '', fault = lasting(type)): VNode => (
     <button
       class={fault === undefined ? '' : 'active'}
-      onClick={() => act(fault === undefined ? { type, node } : { type: 'End', fault })}
+      onClick={once(() => act(fault === undefined ? { type, node } : { type: 'End', fault }))}
     >
       {fault === undefined ? begin : end}
     </button>
@@ -57,7 +68,9 @@ export function FaultControls({
   return (
     <>
       {others.length > 0 && (
-        <p class="faint">Click to select a {words().noun}, cut a link or lose a message.</p>
+        <p class="faint">
+          Click to select a {words().noun} or cut a link. Pause, and click a message to lose it.
+        </p>
       )}
       <div class="row">
         {button('Crash', capitalized(words().crash), 'Restart')}
@@ -75,8 +88,8 @@ export function FaultControls({
           {others.map(({ node: other }) => (
             <button
               aria-label={`Cut link to ${labelOf(other)}`}
-              aria-pressed={faultOfLink(cluster, node, other) !== undefined}
-              onClick={() => toggleLink(cluster, node, other)}
+              aria-pressed={cutsOf(cluster, node, other).length > 0}
+              onClick={once(() => toggleLink(cluster, controls, node, other))}
             >
               {labelOf(other)}
             </button>
@@ -87,7 +100,7 @@ export function FaultControls({
         {faults.map(({ fault, text }) => (
           <li>
             <span>{text}</span>
-            <button aria-label={`End: ${text}`} onClick={() => act({ type: 'End', fault })}>
+            <button aria-label={`End: ${text}`} onClick={once(() => act({ type: 'End', fault }))}>
               End
             </button>
           </li>
@@ -97,8 +110,25 @@ export function FaultControls({
   );
 }
 
+/** The first click of a double click may have changed the button, so the second would undo it. */
+function once(handle: () => void): (event: MouseEvent) => void {
+  return ({ detail }) => {
+    if (detail < 2) handle();
+  };
+}
+
+export function describeAsk({ id, request, node }: Pick<ManualRequest, 'id' | 'request' | 'node'>): string {
+  const words = [
+    request?.type ?? 'request',
+    request?.key ?? [],
+    request?.otherKey ?? [],
+    request?.value ?? [],
+  ];
+  return `${id}. ${words.flat().join(' ')} at ${memberOf(node)}`;
+}
+
 export function RequestControls({
-  controls: { requests, asks },
+  controls: { requests, asks, canAsk, clients },
   node,
 }: {
   readonly controls: Controls;
@@ -113,7 +143,9 @@ export function RequestControls({
     <>
       <h3>Ask {memberOf(node)}</h3>
       {requests === 'drawn' ? (
-        <button onClick={() => ask()}>Send a request</button>
+        <button disabled={!canAsk} onClick={() => ask()}>
+          Send a request
+        </button>
       ) : (
         <>
           <div class="row">
@@ -137,7 +169,7 @@ export function RequestControls({
           <div class="row">
             {KEY_REQUESTS.map((type) => (
               <button
-                disabled={key === ''}
+                disabled={key === '' || !canAsk}
                 onClick={() => ask({ type, key, ...(type === 'write' && { value }) })}
               >
                 {capitalized(type)}
@@ -146,16 +178,24 @@ export function RequestControls({
           </div>
         </>
       )}
+      {clients > 0 && (
+        <p class="faint">
+          Besides you, {clients === 1 ? 'a simulated client sends' : `${clients} simulated clients send`}{' '}
+          requests
+          {requests === 'keys' && ', for keys such as key-0'}.
+        </p>
+      )}
       <ul aria-label="Your requests" aria-live="polite">
         {asks.map(({ id, request, answer, node: asked }) => (
           <li>
             <span>
-              {id}. {[request?.type ?? 'request', request?.key, request?.otherKey, request?.value].join(' ')}{' '}
-              at {memberOf(asked)} → <b>{answer ?? 'no answer yet'}</b>
+              {describeAsk({ id, node: asked, ...(request && { request }) })} →{' '}
+              <b>{answer ?? 'no answer yet'}</b>
             </span>
             {request?.type === 'write' && request.otherKey === undefined && (
               <button
                 aria-label={`Retry request ${id}`}
+                disabled={!canAsk}
                 onClick={() => act({ type: 'Ask', node, id, request })}
               >
                 Retry

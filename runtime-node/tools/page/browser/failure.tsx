@@ -2,8 +2,8 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Frame, PageReport, Probability, RunFrame } from '../../../../sim/page/protocol.js';
-import { positionOf } from '../../../../sim/page/row-position.js';
+import type { Frame, PageReport, PageRow, Probability, RunFrame } from '../../../../sim/page/protocol.js';
+import { isStep, positionOf, selectedRows } from '../../../../sim/page/row-position.js';
 import { allRowsOf } from '../../../../sim/story/all-rows.js';
 import type { StoryRow } from '../../../../sim/story/rows.js';
 import type { Failure } from '../../../../sim/world/state.js';
@@ -40,7 +40,7 @@ export function FailurePanels({ frame, run, failure }: Failed): VNode {
   // A step of a node repeats its row and the table. The source takes its place then, unless it has the user's own state.
   const isStepFirst =
     request === undefined &&
-    ((sources ?? []).length === 0 || (selected?.atUs !== undefined && hasNodesBeside(frame)));
+    ((sources ?? []).length === 0 || (selected?.taken !== undefined && hasNodesBeside(frame)));
   return (
     <div class="opening">
       <BrokenPanel frame={frame} run={run} failure={failure} />
@@ -48,6 +48,9 @@ export function FailurePanels({ frame, run, failure }: Failed): VNode {
         <StoryPanel key={`${frame.title} ${run.branch}`} frame={frame} report={report} />
       )}
       <div class="stack beside" role="group" aria-label="About the failure" tabIndex={0}>
+        {probability && (
+          <Curve probability={probability} endUs={failure.atUs} atUs={frame.atUs} times={times} />
+        )}
         {report?.plot && <SpikePanel plot={report.plot} />}
         {sources && <SourcePanel excerpts={sources} />}
         {waits.length > 0 && (
@@ -62,9 +65,6 @@ export function FailurePanels({ frame, run, failure }: Failed): VNode {
         {hasNodesBeside(frame) && <NodesPanel picture={frame.cluster} n={frame.n} />}
         {participants && participants.rows.length > 0 && <ParticipantsPanel {...participants} />}
         {!isStepFirst && step}
-        {probability && (
-          <Curve probability={probability} endUs={failure.atUs} atUs={frame.atUs} times={times} />
-        )}
         {frame.bug && <BugPanel bug={frame.bug} />}
         {operations.length > 0 && <History operations={operations} times={times} />}
       </div>
@@ -158,8 +158,10 @@ function StoryPanel({
   const { rows, leftOut, hasStatements } = report;
   const all = allRowsOf(report);
   const [showsAll, setShowsAll] = useState(false);
-  const marked = rows.filter(({ mark, step }) => mark !== undefined && step !== undefined);
-  const next = marked.find((row) => (positionOf(row).n ?? 0) > n) ?? marked[0];
+  const marked = rows.filter((row) => row.mark !== undefined && isStep(row));
+  const place = rows.indexOf(selectedRows(rows, n, run?.choice).at(-1) as PageRow);
+  const next =
+    marked.find((row) => (place < 0 ? (positionOf(row).n ?? 0) > n : rows.indexOf(row) > place)) ?? marked[0];
   return (
     <Panel title="The story" kind="told">
       <div class="row">
@@ -172,12 +174,7 @@ function StoryPanel({
           </button>
         )}
       </div>
-      <Story
-        rows={showsAll ? all : rows}
-        n={n}
-        atUs={run?.selected?.atUs}
-        choice={{ request: run?.request?.label, taken: run?.selected?.taken }}
-      />
+      <Story rows={showsAll ? all : rows} n={n} choice={run?.choice} />
       <div class="faint">
         {hasStatements === true &&
           '#1 is a session of the database. A | marks a statement inside a transaction, and => its result. '}

@@ -5,6 +5,7 @@ import { useRef } from 'preact/hooks';
 import { LESSON_TITLES } from '../../../../sim/page/lessons/titles.js';
 import { SERVED_BY } from './connection.js';
 import { openChosen } from './links.js';
+import { switchTheme } from './theme.js';
 
 /** The build puts the bugs of the gallery here. */
 declare const GALLERY_MENU: readonly { readonly id: string; readonly about: string }[];
@@ -55,13 +56,4 @@ export function Header(): VNode {
       </nav>
     </header>
   );
-}
-
-function switchTheme(): void {
-  const { style } = document.documentElement;
-  const isDark =
-    style.colorScheme === ''
-      ? matchMedia('(prefers-color-scheme: dark)').matches
-      : style.colorScheme === 'dark';
-  style.colorScheme = isDark ? 'light' : 'dark';
 }

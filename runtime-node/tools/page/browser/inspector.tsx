@@ -57,7 +57,7 @@ export function FlightsPanel({
                 <i class={`flight ${kindOf(flight)}`} />
                 <span>
                   {labelOf(from)} → {labelOf(to)}: {text}
-                  {arrives ? '' : isWaiting ? ' (waits)' : ' (never arrives)'}
+                  {arrives ? '' : isWaiting ? ' (still on its way)' : ' (never arrives)'}
                 </span>
                 {canLose && arrives && from !== 0 && (
                   <button

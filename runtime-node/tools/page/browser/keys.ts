@@ -4,6 +4,7 @@ import { goTo, goToEnd, player, step, togglePlay } from './player.js';
 
 export function onKey(event: KeyboardEvent): void {
   const target = event.target as Element;
+  if (event.key === 'Escape') return closeMenus();
   if (
     event.altKey ||
     event.ctrlKey ||
@@ -25,6 +26,23 @@ export function onKey(event: KeyboardEvent): void {
   if (action === undefined) return;
   event.preventDefault();
   action();
+}
+
+/**
+ * A control that was clicked gives up the focus, because it would keep Space or the arrow keys for itself. A control that the
+ * keyboard has reached keeps them.
+ */
+export function onClick({ detail, target }: MouseEvent): void {
+  const focused = document.activeElement as HTMLElement | null;
+  if (detail > 0 && focused?.matches('button, summary, [role=button], .scrolls') === true) focused.blur();
+  if ((target as Element).closest('header details') === null) closeMenus();
+}
+
+function closeMenus(): void {
+  for (const menu of document.querySelectorAll<HTMLDetailsElement>('header details[open]')) {
+    if (menu.contains(document.activeElement)) menu.querySelector('summary')?.focus();
+    menu.open = false;
+  }
 }
 
 function goToMark(isForward: boolean): void {

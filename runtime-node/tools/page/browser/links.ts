@@ -6,7 +6,7 @@ import { download, readFiles, servedFiles } from './files.js';
 import { FIRST_VIEW, isMoving, look, player, send, togglePlay, update } from './player.js';
 import { pollReports } from './polling.js';
 
-const OF_THE_MOMENT = ['event', 'us', 'group', 'node', 'actions'];
+const OF_THE_MOMENT = ['event', 'us', 'row', 'request', 'group', 'node', 'actions', 'branches'];
 
 /** The part of the address that names what is open; undefined while something else is being opened. */
 let opened: URLSearchParams | undefined;
@@ -32,20 +32,28 @@ async function open(link: URLSearchParams, files: readonly File[]): Promise<void
   opened = undefined;
   update({ isPlaying: false, isOpening: true });
   try {
-    const { event: n, us: atUs, ...selected } = numbersIn(link, ['event', 'us', 'group', 'node']);
-    const actions = actionsIn(link);
+    const {
+      event: n,
+      us: atUs,
+      row: taken,
+      ...selected
+    } = numbersIn(link, ['event', 'us', 'row', 'group', 'node']);
+    const request = link.get('request') ?? undefined;
+    const [actions, branches] = [dataIn(link, 'actions'), dataIn(link, 'branches')];
     const source = await sourceOf(link, files);
     if (mine !== openings) return;
-    const { error, moveTo = {} } = await send({ type: 'Open', source, actions });
+    const { error, moveTo = {} } = await send({ type: 'Open', source, actions, branches });
     if (mine !== openings) return;
     if (error !== undefined) throw new Error(error);
     chosen = files;
     opened = new URLSearchParams([...link].filter(([name]) => !OF_THE_MOMENT.includes(name)));
     const hasMoment = (n ?? atUs) !== undefined;
     const position = hasMoment
-      ? { ...(n !== undefined && { n }), ...(atUs !== undefined && { atUs }) }
+      ? { ...(n !== undefined && { n }), ...(atUs !== undefined && { atUs }), taken, request }
       : moveTo;
     look({ ...FIRST_VIEW, ...selected, position });
+    // A long menu may have scrolled the page.
+    scrollTo(0, 0);
     pollReports(source.type === 'Live');
     if (
       source.type === 'Playground' &&
@@ -99,11 +107,11 @@ function numbersIn<Name extends string>(
   return numbers;
 }
 
-function actionsIn(link: URLSearchParams): unknown {
+function dataIn(link: URLSearchParams, name: 'actions' | 'branches'): unknown {
   try {
-    return JSON.parse(link.get('actions') ?? 'null') ?? undefined;
+    return JSON.parse(link.get(name) ?? 'null') ?? undefined;
   } catch {
-    throw new Error('The actions in this link are cut off or damaged. Copy the whole link.');
+    throw new Error(`The ${name} in this link are cut off or damaged. Copy the whole link.`);
   }
 }
 
@@ -111,15 +119,21 @@ function actionsIn(link: URLSearchParams): unknown {
 export function currentLink(): string | undefined {
   const { frame, view } = player;
   if (opened === undefined || frame?.run === undefined) return undefined;
-  const { actions } = frame.run;
+  const { actions, branch, others, comparison, choice: { taken = 0, request } = {} } = frame.run;
+  const hasRequests =
+    frame.run.report?.rows.some((row) => row.request !== undefined) === true ||
+    frame.run.request !== undefined;
   const moment = {
     event: frame.n,
     us: frame.atUs,
+    ...(taken > 0 && { row: taken }),
+    ...(hasRequests && request !== undefined && { request }),
     group: frame.group,
     node: view.node,
     ...(actions.length > 0 && { actions }),
+    ...(others.length > 0 && { branches: { shown: branch, compared: comparison?.branch, others } }),
   };
-  return `#${new URLSearchParams([...opened, ...Object.entries(moment).map(([name, value]) => [name, JSON.stringify(value)])])}`;
+  return `#${new URLSearchParams([...opened, ...Object.entries(moment).map(([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value)])])}`;
 }
 
 let timer: number | undefined;

@@ -28,6 +28,26 @@ export function Scrolls({ title, children, kind = '' }: Titled): VNode {
   );
 }
 
+/** A message above the page, which the user can close. */
+export function Message({
+  kind,
+  role,
+  text,
+  onClose,
+}: {
+  readonly kind: string;
+  readonly role: 'alert' | 'status';
+  readonly text: string;
+  readonly onClose: () => void;
+}): VNode {
+  return (
+    <div class={`banner ${kind}`}>
+      <span role={role}>{text}</span>
+      <button onClick={onClose}>Close</button>
+    </div>
+  );
+}
+
 export function Lines({
   title,
   lines,

@@ -1,7 +1,7 @@
 /** The state of the page, and the loop that asks the session for frames: after each input, while it plays, and while the session has work. */
 
 import type { Intent } from '../../../../sim/page/actions.js';
-import type { Frame, PageRow, Position, RowChoice, View } from '../../../../sim/page/protocol.js';
+import type { Frame, PageRow, Selection, View } from '../../../../sim/page/protocol.js';
 import { positionOf } from '../../../../sim/page/row-position.js';
 import type { PageRequest, Reply } from '../driver.js';
 import { askSession } from './connection.js';
@@ -16,6 +16,8 @@ export interface Player {
   readonly isBehind: boolean;
   readonly isOpening: boolean;
   readonly error: string | undefined;
+  /** What the last click has done, if the picture hardly shows it. */
+  readonly notice: string | undefined;
 }
 
 interface Order {
@@ -38,12 +40,15 @@ export let player: Player = {
   isBehind: false,
   isOpening: true,
   error: undefined,
+  notice: undefined,
 };
 
 const listeners: (() => void)[] = [];
 const orders: Order[] = [];
 let shownView: View | undefined;
 let isRunning = false;
+/** After an action the session repeats the run from its start. The page shows nothing of that. */
+let isRepeating = false;
 
 export function onChange(listener: () => void): void {
   listeners.push(listener);
@@ -55,17 +60,17 @@ export function update(change: Partial<Player>): void {
 }
 
 export function look(change: Partial<View>): void {
-  update({ view: { ...player.view, ...change }, isBehind: true });
+  update({ view: { ...player.view, ...change }, isBehind: true, error: undefined });
   void run();
 }
 
-export function goTo(position: Position, choice?: RowChoice): void {
+export function goTo(position: Selection): void {
   player = { ...player, isPlaying: false };
-  look({ position, choice });
+  look({ position });
 }
 
 export function goToRow(row: PageRow): void {
-  goTo(positionOf(row), { request: row.request, taken: row.taken });
+  goTo(positionOf(row));
 }
 
 /** Jumps to the end of the run. For a real cluster, which has no end, the page follows the newest status report. */
@@ -77,6 +82,12 @@ export function goToEnd(): void {
 export function step(events: number): void {
   const { frame, view } = player;
   if (frame === undefined) return;
+  const { n, atUs, run: { choice } = {} } = frame;
+  if (choice?.taken !== undefined) {
+    // Keys may come faster than frames.
+    const base: Selection = view === shownView ? { n, atUs, taken: choice.taken } : view.position;
+    return goTo({ ...base, by: (base.by ?? 0) + events });
+  }
   const from = Math.min(view.position.n ?? frame.n, frame.count);
   // From the last known event, jump to the end of the simulated time. An idle cluster may have no next event yet.
   if (from === frame.count && events > 0) goToEnd();
@@ -115,7 +126,7 @@ function enqueue(command: Order['command']): Promise<Reply> {
   return new Promise((done) => {
     orders.push({ command, done });
     // A node's status report is not user input, so it leaves the error message in place for the user to read.
-    update({ isBehind: true, error: command()?.type === 'Report' ? player.error : undefined });
+    update({ isBehind: true, ...(command()?.type !== 'Report' && { error: undefined, notice: undefined }) });
     void run();
   });
 }
@@ -151,7 +162,13 @@ async function exchange(isIdle: boolean): Promise<boolean> {
   const order = command && orders.shift();
   const asked = player.view;
   const reply = await askSession({ command, view: asked, isIdle });
-  const { frame = player.frame, moveTo, error } = reply;
+  const { moveTo, error } = reply;
+  isRepeating =
+    reply.frame?.isReached === false && (command === undefined ? isRepeating : command.type !== 'Open');
+  const frame =
+    isRepeating && player.frame !== undefined
+      ? { ...player.frame, isReached: false, progress: reply.frame?.progress }
+      : (reply.frame ?? player.frame);
   if (error !== undefined && order === undefined) for (const waiting of orders.splice(0)) waiting.done(reply);
   const isCurrent = player.view === asked;
   const view =
@@ -164,7 +181,7 @@ async function exchange(isIdle: boolean): Promise<boolean> {
     frame === undefined ||
     error !== undefined ||
     (command !== undefined && frame.run?.hand !== undefined) ||
-    (isCurrent && isAtEnd(frame)) ||
+    (isCurrent && !isRepeating && isAtEnd(frame)) ||
     goalsMet(frame) > goalsMet(player.frame);
   update({
     frame,

@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { PageRow, RowChoice } from '../../../../sim/page/protocol.js';
+import { isStep, selectedRows } from '../../../../sim/page/row-position.js';
 import { FAULT, describeFolded, describeMs } from '../../../../sim/story/rows.js';
 import { percent } from './parts.js';
 import { goToRow } from './player.js';
@@ -15,14 +16,12 @@ const MAX_REQUEST_TRACKS = 8;
 
 interface StoryProps {
   readonly rows: readonly PageRow[];
-  /** The selected step. */
+  /** The selected line, and the step within it. */
   readonly n: number;
-  /** Tells apart the steps of one line. */
-  readonly atUs?: number | undefined;
-  readonly choice?: RowChoice;
+  readonly choice?: RowChoice | undefined;
 }
 
-export function Story({ rows, n, atUs, choice = {} }: StoryProps): VNode {
+export function Story({ rows, n, choice = {} }: StoryProps): VNode {
   const box = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
   const isOpen = useRef(false);
@@ -32,15 +31,13 @@ export function Story({ rows, n, atUs, choice = {} }: StoryProps): VNode {
   const tracks = [...new Set(trackOfRow)].filter((who) => who !== '' && who !== FAULT).sort();
   const placeOf = (line: number): number =>
     rows.findIndex(({ step, syncStep }) => step === line || syncStep === line);
-  const isOfStep = ({ step, line = step, syncStep, folded = [], atUs: rowUs = atUs }: PageRow): boolean =>
-    (line === n && rowUs === atUs) || syncStep === n || (line === step && folded.includes(n));
-  const isChosen = ({ request, taken }: PageRow): boolean =>
-    (request ?? taken) !== undefined && request === choice.request && taken === choice.taken;
-  const hasChosen = rows.some((row) => isOfStep(row) && isChosen(row));
-  const isSelected = (row: PageRow): boolean => isOfStep(row) && (!hasChosen || isChosen(row));
+  const own = selectedRows(rows, n, choice);
+  const isSelected = (row: PageRow): boolean => own.includes(row);
   const selected = rows.findIndex(isSelected);
   // If the selected step has no row, a line shows where it would be.
-  const passed = selected < 0 ? rows.findLastIndex(({ step = Infinity, line = step }) => line < n) : -1;
+  const isBefore = ({ step = Infinity, line = step, taken = Infinity }: PageRow): boolean =>
+    line < n || taken < (choice.taken ?? 0);
+  const passed = selected < 0 ? rows.findLastIndex(isBefore) : -1;
   const items = (): readonly HTMLElement[] => Array.from(list.current?.children ?? []) as HTMLElement[];
 
   useLayoutEffect(() => {
@@ -63,7 +60,7 @@ export function Story({ rows, n, atUs, choice = {} }: StoryProps): VNode {
       row.offsetTop,
       Math.max(scrollTop, row.offsetTop + row.offsetHeight + below - clientHeight),
     );
-  }, [n, atUs, rows.length]);
+  }, [selected, passed, rows.length]);
 
   const timeChars = Math.max(0, ...rows.map(({ atMs }) => describeMs(atMs).length));
   const x = (who: string = ''): string => percent(tracks.indexOf(who) + 0.5, tracks.length);
@@ -149,7 +146,7 @@ function Row({
   );
   return (
     <li class={isPassed ? 'passed' : undefined}>
-      {step === undefined ? (
+      {!isStep(row) ? (
         <div>{cells}</div>
       ) : (
         <button aria-current={isSelected ? 'step' : undefined} onClick={() => goToRow(row)}>

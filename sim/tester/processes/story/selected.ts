@@ -81,7 +81,7 @@ export function requestAt(
 
 function selectedIn(actions: readonly Action[], n: number, label: string | undefined): readonly Action[] {
   const all = actions.filter(({ entry }) => entry.step === n);
-  const chosen = all.filter(({ cause }) => cause !== undefined && cause.label === label);
+  const chosen = all.filter(({ cause }) => (cause?.label ?? '') === label);
   return chosen.length > 0 ? chosen : all;
 }
 

@@ -11,7 +11,12 @@ import { storyOf } from '../../story/systems.js';
 type Message = { type: 'Order' } | { type: 'Due' } | { type: 'Sent'; result: unknown };
 
 /** An order is mailed after a second, and that breaks the invariant. */
-function shopWith(isMailBroken: boolean, inWorld?: string, inEntity: string | false = false): EntitySystem {
+function shopWith(
+  isMailBroken: boolean,
+  inWorld?: string,
+  inEntity: string | false = false,
+  seen: string[] = [],
+): EntitySystem {
   const mail = defineEffect({
     name: 'mail',
     timeoutMs: 100,
@@ -19,7 +24,8 @@ function shopWith(isMailBroken: boolean, inWorld?: string, inEntity: string | fa
     run: (_text: string) => Promise.resolve(true),
     fake: {
       initial: { letters: 0 },
-      receive(fake) {
+      receive(fake, _text, key) {
+        seen.push(key);
         if (isMailBroken) throw new Error('no stamps');
         fake.letters += 1;
         return true;
@@ -56,7 +62,8 @@ function oneOrder(system: EntitySystem, profile: string): ReturnType<typeof stor
 it.each(['cluster', 'no-cluster'])(
   '%s: the story has the messages, timers, effects and fields of the user',
   (profile) => {
-    const { rows: all, detail, atMs } = oneOrder(shopWith(false), profile).report;
+    const keys: string[] = [];
+    const { rows: all, detail, atMs } = oneOrder(shopWith(false, undefined, false, keys), profile).report;
     // The final requests of a run on the cluster order again.
     const rows = all.filter(({ parts }, i) => i === 0 || parts[0] !== 'Order');
     const call = rows[1]?.step;
@@ -65,7 +72,7 @@ it.each(['cluster', 'no-cluster'])(
     expect(rows.map(({ parts }) => parts.join('; '))).toEqual([
       `Order; sets timer Due, due at ${describeMs(dueMs)}`,
       'timer Due; calls mail with "hello"',
-      `"hello" with key 1 (step ${call}); letters: 0 → 1; answers true`,
+      `"hello" with the key ${JSON.stringify(keys[0])} (step ${call}); letters: 0 → 1; answers true`,
       `Sent {result: {ok: true, value: true}} from the effect of step ${call}; isSent: false → true`,
     ]);
     expect(rows[1]?.atMs).toBeGreaterThanOrEqual(dueMs);
