@@ -8,7 +8,7 @@ import { dataCodec, decodeOrThrow } from '../../core/data/codec.js';
 import { drafts } from '../../core/data/drafts.js';
 import { utf8Text } from '../../core/data/utf8.js';
 import { MAX_ENTITY_BYTES } from '../../core/machine/entity.js';
-import type { Effect } from '../../core/machine/effect.js';
+import { namesItsKey, type Effect } from '../../core/machine/effect.js';
 import { textOf } from '../../core/machine/error-text.js';
 import { failureOf, type AttemptFailure } from '../../core/machine/retries.js';
 import { thawedCopy } from './freeze.js';
@@ -22,6 +22,8 @@ export interface FakeAttempt {
   readonly effect: string;
   readonly input: Uint8Array;
   readonly key: string;
+  /** The entity that makes the call, and the id of the call in its outbox. */
+  readonly caller?: { readonly key: string; readonly id: string };
   /** Gets the encoded result, or why the attempt failed. It is not called for an attempt that is lost. */
   readonly end: (outcome: Uint8Array | AttemptFailure) => void;
   /**
@@ -100,7 +102,8 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
   const calls = new Map<string, { readonly number: number; attempts: number }>();
   let underWay = 0;
 
-  function receive({ name, fake }: Effect, attempt: FakeAttempt): Uint8Array | AttemptFailure {
+  function receive(effect: Effect, attempt: FakeAttempt): Uint8Array | AttemptFailure {
+    const { name, fake } = effect;
     const { input, key } = attempt;
     const before = states.get(name);
     const draft = drafts.createDraft(before as object);
@@ -126,7 +129,7 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
     states = new Map(states).set(name, drafts.finishDraft(draft));
     around.narrator?.received(attempt, before, states.get(name), shown, again);
     around.changed(
-      `${name} gets ${utf8Text(input)} with the key ${JSON.stringify(key)} -> ${typeof shown === 'string' ? shown : utf8Text(shown)}`,
+      `${name} gets ${utf8Text(input)} with the key ${JSON.stringify(nameOfKey(effect, key))} -> ${typeof shown === 'string' ? shown : utf8Text(shown)}`,
       again,
     );
     return outcome;
@@ -194,6 +197,13 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
       return isLong && limit === true && attempts === outage;
     },
   };
+}
+
+const KEY_SHOWN = 8;
+
+/** An idempotency key as reports show it. A generated one is long, so only its end is shown. */
+export function nameOfKey(effect: Parameters<typeof namesItsKey>[0], key: string): string {
+  return namesItsKey(effect) ? key : `…${key.slice(-KEY_SHOWN)}`;
 }
 
 function stored(result: unknown): Uint8Array | AttemptFailure {

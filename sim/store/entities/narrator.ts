@@ -8,11 +8,12 @@ import { utf8Text } from '../../../core/data/utf8.js';
 import type { EntityRecord, EntityTimer, Outgoing } from '../../../core/entities/record.js';
 import { hasRunHandler } from '../../../core/entities/call-results.js';
 import type { Run } from '../../../core/workflows/run-state.js';
+import type { Effect } from '../../../core/machine/effect.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import { describeEntityKey, type Envelope } from '../../../core/operations/entity-command.js';
 import { changesIn } from '../../story/changes.js';
 import { atMost, FAULT, describeMs } from '../../story/rows.js';
-import type { FakeAttempt, FakeNarrator } from '../../system/fakes.js';
+import { nameOfKey, type FakeAttempt, type FakeNarrator } from '../../system/fakes.js';
 import type { NarratedStep } from '../../system/narration.js';
 import type { ToolContext } from '../../system/run-listener.js';
 import { briefData, unfold } from '../../system/plain-subject.js';
@@ -45,7 +46,11 @@ const [MAX_CHANGES, MAX_OUTPUTS, MAX_VALUE_CHARS] = [10, 6, 160];
 /** Creates the recorder of steps; returns undefined if this run is not recorded for a report. */
 export function createNarrator(
   context: ToolContext,
-  { speedUp, usPerMs }: { readonly speedUp: number; readonly usPerMs: number },
+  {
+    speedUp,
+    usPerMs,
+    effects,
+  }: { readonly speedUp: number; readonly usPerMs: number; readonly effects: readonly Effect[] },
   histories: Histories,
 ): Narrator | undefined {
   const { listener } = context;
@@ -54,10 +59,6 @@ export function createNarrator(
   /** The number of the report's step that sent each message, by sender, id and kind. */
   const origins = new Map<string, number>();
   const arrived = new Set<string>();
-  /** By idempotency key: the step that made the call. */
-  const calls = new Map<string, number | undefined>();
-  /** By effect and input: the last step that called it. */
-  const callers = new Map<string, number>();
   let count = 0;
   const timeOf = (now: number): number => fasterTime(now, speedUp) - EPOCH_MS;
 
@@ -176,14 +177,16 @@ export function createNarrator(
 
   function addAttempt(
     who: string,
-    { effect, input, key }: FakeAttempt,
+    { effect, input, key, caller }: FakeAttempt,
     parts: (what: string) => readonly string[],
     more?: Pick<NarratedStep, 'states' | 'again'>,
   ): void {
-    if (!calls.has(key)) calls.set(key, callers.get(`${effect} ${utf8Text(input)}`));
-    const origin = calls.get(key);
+    const origin = caller && origins.get(`${caller.key} ${caller.id} effect`);
+    const name = nameOfKey(effects.find((each) => each.name === effect) ?? {}, key);
     const describe = (): readonly string[] =>
-      parts(`${showPlain(input)} with the key ${briefData(key, MAX_VALUE_CHARS)} (step ${origin})`);
+      parts(`${showPlain(input)} with the key ${JSON.stringify(key)} (step ${origin})`).map((part) =>
+        part.replaceAll(key, () => name),
+      );
     add(who, undefined, describe, origin, more);
   }
 
@@ -217,8 +220,6 @@ export function createNarrator(
       if (envelope !== undefined && error === '')
         arrived.add(`${envelope.from} ${envelope.id} ${envelope.kind}`);
       for (const item of sentBy(before, record)) origins.set(nameOf(key, item), count + 1);
-      for (const { kind, to, message } of sentBy(before, record))
-        if (kind === 'effect') callers.set(`${to} ${utf8Text(message)}`, count + 1);
       add(
         describeEntityKey(key),
         record.now,

@@ -207,6 +207,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
       const ended = laws.attempted(key, id, context.nowUs() + ms * settings.usPerMs);
       return fakes.attempt({
         ...attempt,
+        caller: { key, id },
         isSlow: operator.changesLeader(key),
         end(outcome) {
           ended();

@@ -130,7 +130,7 @@ describe('a fault', () => {
 
     const { cluster, run: frame } = view({ type: 'Playground' }, undefined, actions).at({ atUs: 900_000 });
 
-    expect(frame.controls?.faults.length === 0).toBe(cluster.nodes[0]?.role !== 'down');
+    expect([frame.controls?.faults, cluster.nodes[0]?.role]).toEqual([[], 'follower']);
   });
 
   it('of a node is not that of one of its links', () => {

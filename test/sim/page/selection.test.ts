@@ -159,7 +159,7 @@ describe.each(FORMS)('in a failure of %s', (_form, make) => {
 
 it('of two equal commands in one line, each row has its own state', () => {
   const system = anyOf(counter);
-  const { at, report } = open(system, failingStorm(system, SEED_WITH_BATCH));
+  const { at, report } = open(system, failingStorm(system, 1));
   const rows = (allRowsOf(report) as readonly PageRow[]).filter(isStep);
 
   expect(new Set(rows.map(({ line }) => line)).size).toBeLessThan(rows.length);
@@ -167,8 +167,6 @@ it('of two equal commands in one line, each row has its own state', () => {
     rows.map((_, i) => String(i + 1)),
   );
 });
-
-const SEED_WITH_BATCH = 1;
 
 it.each([
   ['entities and their fakes', () => chooseProfile(shop, 'no-cluster')],
@@ -197,6 +195,27 @@ it.each([
 
 describe('the step that throws', () => {
   const scenario = quiet(relay, [10, 20, 30, 40, 50, 60]);
+
+  it('has got its message, however late that was', () => {
+    const faults = [{ type: 'Pause', atMs: 59, untilMs: 300, target: { node: 2 } }] as const;
+    const once = systemOf<{ ticks: number }>({
+      initial: { ticks: 0 },
+      request(_own, _value, token, { after, reply, sendToNode }) {
+        sendToNode(2, { to: 'one', type: 'Note' });
+        after(100, { to: 'one', type: 'Tick' });
+        reply(token, 0);
+      },
+      receive(own, { type }) {
+        if (type === 'Note') throw new Error('no notes');
+        own.ticks += 1;
+      },
+    });
+
+    const { rows } = open(once, quiet(once, [60], { faults })).report;
+
+    expect(rows.at(-1)).toMatchObject({ who: 'node 2', atMs: 300 });
+    expect(JSON.stringify(rows)).not.toContain('never arrives');
+  });
 
   it('is where the page opens, also in an export', () => {
     const { session } = open(relay, scenario);

@@ -11,6 +11,7 @@ import { CHAINS } from './bugs/chains.js';
 import { COMPARISONS } from './bugs/comparisons.js';
 import { DIFFERENCES_BY_TEST } from './bugs/differences.js';
 import { WATCHES_BY_TEST } from './bugs/watches.js';
+import { STORY_ROWS } from './bugs/story-rows.js';
 import { GRADING } from './bugs/grading.js';
 import { SEARCH } from './bugs/search.js';
 import { GROUPS } from './bugs/groups.js';
@@ -69,6 +70,7 @@ const ALL = [
     DIFFERENCES_BY_TEST,
     WATCHES_BY_TEST,
     GRADING,
+    STORY_ROWS,
     GROUPS,
     GUESSES,
     SEARCH,

@@ -72,7 +72,7 @@ it.each(['cluster', 'no-cluster'])(
     expect(rows.map(({ parts }) => parts.join('; '))).toEqual([
       `Order; sets timer Due, due at ${describeMs(dueMs)}`,
       'timer Due; calls mail with "hello"',
-      `"hello" with the key ${JSON.stringify(keys[0])} (step ${call}); letters: 0 → 1; answers true`,
+      `"hello" with the key "…${keys[0]?.slice(-8)}" (step ${call}); letters: 0 → 1; answers true`,
       `Sent {result: {ok: true, value: true}} from the effect of step ${call}; isSent: false → true`,
     ]);
     expect(rows[1]?.atMs).toBeGreaterThanOrEqual(dueMs);
@@ -101,4 +101,42 @@ it('a stall names the call that has no result', () => {
   expect(report.waits).toEqual([
     expect.stringContaining('calls mail with "hello" (step 2), which has no result'),
   ]);
+});
+
+it('each of two equal calls names its own step, and a key of the user stays as it is', () => {
+  const mail = defineEffect({
+    name: 'mail',
+    timeoutMs: 100,
+    idempotencyKey: 'perCall',
+    run: (_text: string) => Promise.resolve(true),
+    fake: { initial: { letters: 0 }, receive: (fake) => (fake.letters += 1) > 0 },
+  });
+  const bill = defineEffect({
+    name: 'bill',
+    timeoutMs: 100,
+    idempotencyKey: { from: (id: string) => `the-bill-of-${id}` },
+    run: (_id: string) => Promise.resolve(true),
+    fake: { initial: { bills: 0 }, receive: (fake) => (fake.bills += 1) > 0 },
+  });
+  const shop = defineEntity({
+    name: 'shop',
+    initial: {},
+    receive(_state, { type }: Message, { after, call }) {
+      if (type === 'Sent') return;
+      call(mail, 'hello', { type: 'Sent' });
+      if (type === 'Order') after(0, { type: 'Due' });
+      else call(bill, 'ada', { type: 'Sent' });
+    },
+    messages: fc.constant<Message>({ type: 'Order' }),
+  });
+  const system = entitySystem([shop, mail, bill], {
+    always: { 'is not done': ({ fake }) => fake(mail).letters + fake(bill).bills < 3 },
+  });
+
+  const { rows } = oneOrder(system, 'no-cluster').report;
+
+  expect(new Set(rows.flatMap(({ who, sentIn = [] }) => (who === 'mail' ? sentIn : [])))).toEqual(
+    new Set([1, 2]),
+  );
+  expect(rows.find(({ who }) => who === 'bill')?.parts[0]).toContain('with the key "the-bill-of-ada"');
 });
