@@ -13,10 +13,10 @@ import type { RunRecord } from './run.js';
 const MAX_ASKS = 50;
 const MAX_NAMES = 30;
 
-/** Undefined until the run has ended. */
+/** Undefined until the run has ended, and for a failure, which has its report. */
 export function checksOf(record: RunRecord, system: AnySystem): Checks | undefined {
   const { report, timeline } = record;
-  if (report === undefined) return undefined;
+  if (report === undefined || report.failure !== undefined) return undefined;
   const { operations, answered, judged = {}, checked = {} } = report;
   const counted = Object.entries(judged).map(([name, count]) => [name, count > 0] as const);
   const all = [...new Map([...counted, ...Object.entries(checked)])];

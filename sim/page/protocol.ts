@@ -134,7 +134,7 @@ export interface CostPlot {
 
 export interface RunFrame {
   readonly verdict: string | undefined;
-  /** Present if the page has simulated the run to its verdict. */
+  /** Present if the page has simulated the run to its end, and found no failure. */
   readonly checks?: Checks | undefined;
   readonly failure: Failure | undefined;
   /** The report of the failure. Undefined if there is no failure, or if the states of the run are not known. */

@@ -9,7 +9,7 @@ export const OTHER_FIELDS = '…';
 
 type Field<Value> = readonly [name: string, value: Value];
 
-/** If there are too many fields, the changed ones come first. */
+/** If there are too many fields, the changed ones come first. The count of the others is marked if one of them has changed. */
 export function shownFields(
   fields: readonly Field<unknown>[],
   isChanged: (name: string, value: unknown) => boolean,

@@ -31,14 +31,9 @@ export function foldLoops(entries: readonly Entry[], text: string): readonly Ent
   const named = rows.flatMap((row, place) =>
     row.mark !== undefined || place === last ? (row.cites ?? []) : [],
   );
-  const shapes = rows.map((row, place) =>
-    row.step === undefined ||
-    named.includes(row.step) ||
-    (row.mark ?? row.fault) !== undefined ||
-    cited.has(place)
-      ? undefined
-      : shapeOf(row),
-  );
+  const isFree = ({ step, mark, fault }: Entry): boolean =>
+    step !== undefined && !named.includes(step) && (mark ?? fault) === undefined;
+  const shapes = rows.map((row, place) => (!isFree(row) || cited.has(place) ? undefined : shapeOf(row)));
   const roundsOf = (first: number, length: number): number => {
     let end = first + length;
     while (shapes[end] !== undefined && shapes[end] === shapes[end - length]) end += 1;

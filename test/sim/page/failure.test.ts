@@ -46,7 +46,7 @@ describe.each(['cluster', 'no-cluster'])('a failure of entities with the profile
       const { place, run } = at(positionOf(row));
 
       expect(place).toMatch(new RegExp(`^Step ${row.step} of .*, ${describeMs(row.atMs)}$`));
-      expect(run.selected?.fields.slice(MAX_FIELDS)).toMatchObject([{ text: '4 more', isChanged: false }]);
+      expect(run.selected?.fields.slice(MAX_FIELDS)).toMatchObject([{ text: '4 more' }]);
       expect(run.participants?.rows).toContainEqual(
         expect.objectContaining({ who: row.who, step: row.step }),
       );

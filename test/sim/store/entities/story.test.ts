@@ -106,7 +106,7 @@ it('a stall names the call that has no result', () => {
 it('each of two equal calls names its own step, and a key of the user stays as it is', () => {
   const mail = defineEffect({
     name: 'mail',
-    timeoutMs: 100,
+    timeoutMs: 100_000,
     idempotencyKey: 'perCall',
     run: (_text: string) => Promise.resolve(true),
     fake: { initial: { letters: 0 }, receive: (fake) => (fake.letters += 1) > 0 },
@@ -135,8 +135,10 @@ it('each of two equal calls names its own step, and a key of the user stays as i
 
   const { rows } = oneOrder(system, 'no-cluster').report;
 
+  const callers = rows.flatMap(({ step, parts }) => (parts.includes('calls mail with "hello"') ? step : []));
+  expect(callers).toHaveLength(2);
   expect(new Set(rows.flatMap(({ who, sentIn = [] }) => (who === 'mail' ? sentIn : [])))).toEqual(
-    new Set([1, 2]),
+    new Set(callers),
   );
   expect(rows.find(({ who }) => who === 'bill')?.parts[0]).toContain('with the key "the-bill-of-ada"');
 });
