@@ -21,17 +21,19 @@ const PATH_PARTS = 2;
 /**
  * Of a loop of rows that differ only in their numbers, the first and the last round stay.
  *
- * @param text of the failure. The first row with each of its values stays too.
+ * @param text of the failure. The first row with each of its values stays too, and so do the steps that the last or a marked row cites.
  */
 export function foldLoops(entries: readonly Entry[], text: string): readonly Entry[] {
   const rows = entries.toSorted((a, b) => a.atUs - b.atUs || a.place - b.place);
   const values = rows.map(({ parts }) => valuesIn(parts.join(' ')));
+  const last = rows.findLastIndex(({ step }) => step !== undefined);
   const cited = new Set(valuesIn(text).map((value) => values.findIndex((own) => own.includes(value))));
-  const shapes = rows.map((row, place) =>
-    row.step === undefined || (row.mark ?? row.fault) !== undefined || cited.has(place)
-      ? undefined
-      : shapeOf(row),
+  const named = rows.flatMap((row, place) =>
+    row.mark !== undefined || place === last ? (row.cites ?? []) : [],
   );
+  const isFree = ({ step, mark, fault }: Entry): boolean =>
+    step !== undefined && !named.includes(step) && (mark ?? fault) === undefined;
+  const shapes = rows.map((row, place) => (!isFree(row) || cited.has(place) ? undefined : shapeOf(row)));
   const roundsOf = (first: number, length: number): number => {
     let end = first + length;
     while (shapes[end] !== undefined && shapes[end] === shapes[end - length]) end += 1;

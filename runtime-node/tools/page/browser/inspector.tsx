@@ -61,7 +61,7 @@ export function FlightsPanel({
                   {arrives
                     ? ''
                     : isWaiting
-                      ? ' (waits)'
+                      ? ' (still on its way)'
                       : isUnknown
                         ? ' (arrival not known)'
                         : ' (never arrives)'}
