@@ -87,7 +87,7 @@ export function accountOf(report: PageReport, run: WatchedRun): Account {
       rows,
       verbose: { ...verbose, ...(verbose.rows && { rows: verbose.rows.map(placed) }) },
     },
-    start: startOf(rows, lines.length, facts.divergence),
+    start: startOf(rows, lines.length, facts.divergence?.n),
     timeScale,
     steps,
     run,
@@ -99,7 +99,7 @@ export function thrownRow({ report, steps }: Pick<Account, 'report' | 'steps'>):
   return report.rows.findLast(({ taken = 0 }) => taken > steps.length);
 }
 
-/** The step at which a planted bug first matters, or else the first marked step, or else the story's last. */
+/** The step at which a planted bug matters, or else the first marked step, or else the story's last. */
 export function startOf(rows: readonly PageRow[], lastLine: number, divergence: number = -1): Selection {
   const steps = rows.filter(isStep);
   const marked =

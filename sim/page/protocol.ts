@@ -438,6 +438,8 @@ export interface LessonFrame {
   readonly paper: string;
   readonly startUs: number;
   readonly goals: readonly { readonly text: string; readonly isMet: boolean }[];
+  /** Why the next goal can no longer be met in this run. */
+  readonly missed: string | undefined;
   /** The closing text of the lesson, once all goals are met. */
   readonly conclusion: string | undefined;
 }

@@ -1,40 +1,81 @@
 /**
- * Finds the first step in which a variant (such as a planted bug) matters: the system without the variant, in the same state and
- * with the same input, does something else.
+ * Finds the step in which a variant (such as a planted bug) matters. In such a step the system without the variant, in the same state
+ * and with the same input, does something else. Most of these steps are harmless, so a run that changes to the correct code there is the proof.
  */
 
 import type { Step } from '../../core/machine/machine.js';
+import { nodeId } from '../../core/machine/units.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { fingerprint } from '../system/fingerprint.js';
 import { formOf } from '../system/form-of.js';
+import { runListened } from '../system/run.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
 import type { Observer } from '../world/state.js';
 
-export const DIVERGES = 'the bug first matters here: the correct code does something else';
+export interface Divergence {
+  /** The trace line of the step. */
+  readonly n: number;
+  /** Whether the run passes with the correct code from this step on. It is the last such step. Otherwise it is the first that differs. */
+  readonly isCause: boolean;
+}
+
+export function markOf({ isCause }: Divergence): string {
+  return isCause
+    ? 'the bug matters here: with the correct code from this step on, the run passes'
+    : 'the correct code first does something else here, but the cause is not known';
+}
+
+/** The runs that change to the correct code have about this many steps together. */
+const MAX_TRIED_STEPS = 100_000;
 
 interface Follower extends Pick<
   Observer<unknown, unknown, unknown, unknown, unknown>,
   'started' | 'stepped'
 > {
-  divergence(): number | undefined;
+  /** Call it after the run. */
+  divergence(hasFailed: boolean): Divergence | undefined;
 }
 
 /**
- * Repeats each observed step on the machine without the variant, and remembers the first step whose result differs.
+ * Repeats each observed step on the machine without the variant, and remembers the steps whose results differ.
  *
  * @param line gives the number of the step that is observed.
  */
 export function followPlainSystem(system: AnySystem, scenario: Scenario, line: () => number): Follower {
   const machineOf = formOf(system).shrinking.uncheckedMachineOf?.(withoutVariant(scenario));
   const machines = new Map<number, AnyMachine | undefined>();
-  let found: number | undefined;
+  const differing: number[] = [];
   const outcomeOf = ({ state, effects }: Step<unknown, unknown>): number => fingerprint([state, effects]);
   const compare = (step: Step<unknown, unknown>, take: () => Step<unknown, unknown> | undefined): void => {
-    if (found === undefined && outcomeOf(take() ?? step) !== outcomeOf(step)) found = line();
+    if (!differsIn(take, (plain) => outcomeOf(plain ?? step) !== outcomeOf(step))) return;
+    differing.push(line());
+  };
+  const passesIfCorrectFrom = (n: number): boolean => {
+    let lines = 0;
+    const count = (): void => void (lines += 1);
+    const wrapMachine = (faulty: AnyMachine, node: number, version: number): AnyMachine => {
+      const correct = machineOf?.(nodeId(node), version) ?? faulty;
+      const next = (): AnyMachine => (lines + 1 >= n ? correct : faulty);
+      return {
+        ...faulty,
+        start: (boot) => next().start(boot),
+        step: (state, turn) => next().step(state, turn),
+      };
+    };
+    const listeners = [{ started: count, stepped: count, crashed: count }];
+    return !differsIn(
+      () => runListened(system, scenario, { listeners, wrapMachine }),
+      ({ failure }) => failure !== undefined,
+    );
   };
   return {
-    divergence: () => found,
+    divergence(hasFailed) {
+      const tried = hasFailed ? differing.slice(-Math.ceil(MAX_TRIED_STEPS / line())) : [];
+      const cause = tried.findLast(passesIfCorrectFrom);
+      const n = cause ?? differing[0];
+      return n === undefined ? undefined : { n, isCause: cause !== undefined };
+    },
     started(node, boot, step, version) {
       machines.set(node, machineOf?.(node, version));
       compare(step, () => machines.get(node)?.start(boot));
@@ -44,6 +85,15 @@ export function followPlainSystem(system: AnySystem, scenario: Scenario, line: (
         machines.get(node)?.step(before, { ...turn, bend: (point) => bent.includes(point) }),
       ),
   };
+}
+
+/** The correct code may throw in a state that only the variant can reach. That counts as a difference. */
+function differsIn<Result>(take: () => Result, differs: (result: Result) => boolean): boolean {
+  try {
+    return differs(take());
+  } catch {
+    return true;
+  }
 }
 
 export function withoutVariant<Settings>({ variant: _, ...plain }: Scenario<Settings>): Scenario<Settings> {

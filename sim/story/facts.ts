@@ -11,6 +11,7 @@ import type { FailureMessage, Narration } from '../system/narration.js';
 import { isStall } from '../system/stall.js';
 import type { AnyEvent } from '../trace/any-machine.js';
 import type { Failure } from '../world/state.js';
+import type { Divergence } from './divergence.js';
 
 export interface InjectedFault {
   /** The fault, with the times that it really had. */
@@ -51,8 +52,8 @@ export interface RunFacts {
   readonly thrown?:
     | { readonly node: number; readonly events: readonly AnyEvent[]; readonly again: () => unknown }
     | undefined;
-  /** The first trace line at which the system without its variant would have done something else. */
-  readonly divergence?: number | undefined;
+  /** The step in which the variant matters. */
+  readonly divergence?: Divergence | undefined;
   /** For a failure in a spike: how the system without its variant fares. */
   readonly spikeWithoutVariant?: SpikeRecord | undefined;
   readonly history?: readonly Operation<unknown, unknown>[] | undefined;

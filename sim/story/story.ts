@@ -4,7 +4,7 @@
  */
 
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
-import { DIVERGES } from './divergence.js';
+import { markOf } from './divergence.js';
 import type { RunFacts } from './facts.js';
 import { faultStory, isCutAt } from './fault-entries.js';
 import { focusOf, type Focus } from './focus.js';
@@ -41,7 +41,11 @@ export function machineStory(timeline: Timeline, facts: RunFacts): Story {
     const entries = stepEntries(timeline, traffic, facts, shown).flatMap((entry) => {
       const has = (n: number | undefined): boolean =>
         n !== undefined && (n === entry.step || n === entry.syncStep);
-      const mark = [has(facts.divergence) ? DIVERGES : [], has(focus.n) ? (focus.what ?? []) : []]
+      const { divergence } = facts;
+      const mark = [
+        divergence && has(divergence.n) ? markOf(divergence) : [],
+        has(focus.n) ? (focus.what ?? []) : [],
+      ]
         .flat()
         .join('; ');
       if (entry.atUs === 0 && entry.parts.join() === 'starts' && mark === '' && !has(focus.n)) return [];
@@ -53,7 +57,7 @@ export function machineStory(timeline: Timeline, facts: RunFacts): Story {
   const folds = foldsOf(timeline, traffic, facts, steps, [
     focus.n,
     ...focus.also,
-    facts.divergence ?? 0,
+    facts.divergence?.n ?? 0,
     ...cited,
   ]);
   return {
@@ -112,7 +116,9 @@ function chooseSteps(
   const calmSteps = storm !== undefined ? CALM_STEPS : facts.stall === undefined ? 0 : CHOSEN_STEPS / 4;
   const calm = calmSteps === 0 ? [] : startOfCalm(timeline, stormy + 1, focus.until).slice(0, calmSteps);
   const [first, last] = [Math.max(1, focus.n - LINES_BEFORE), Math.min(focus.until, focus.n + LINES_AFTER)];
-  const also = [...new Set([...focus.also, facts.divergence ?? 0])].filter((n) => n > 0 && n <= focus.until);
+  const also = [...new Set([...focus.also, facts.divergence?.n ?? 0])].filter(
+    (n) => n > 0 && n <= focus.until,
+  );
   const far = also
     .filter((n) => n < first || n > last)
     .flatMap((n) => stepsOf(timeline, n, n, 'every field'));

@@ -35,7 +35,7 @@ export interface WatchedRun {
 export interface WatchOptions {
   /** Whether to record full trace lines, which can be replayed. That is slower, and throws if a request is not plain data. */
   readonly isRecorded?: boolean;
-  /** Finds the first step in which the scenario's variant matters. */
+  /** Finds the step in which the scenario's variant matters. */
   readonly marksVariant?: boolean | undefined;
   /** Notes the function of the broken check, for the page. That slows each check down. @internal */
   readonly findsCheck?: boolean;
@@ -205,7 +205,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
           : undefined,
       lostWrites,
       thrown,
-      divergence: plain?.divergence(),
+      divergence: plain?.divergence(failure !== null),
       spikeWithoutVariant:
         marksVariant && scenario.variant !== undefined && failure?.lasting?.spike !== undefined
           ? spikeWithoutVariant(system, scenario)

@@ -73,7 +73,7 @@ it.each([1_280, 390])(
 it('a row selects its step, and the run passes without the marked step, also from its link', async () => {
   await visit(page, `${PAGE_URL}#bug=raft/duplicate-votes`);
 
-  await click(page, /the bug first matters here/);
+  await click(page, /the bug matters here/);
 
   const selected = await page.locator('.story [aria-current]').innerText();
   expect(selected).toMatch(/gets Vote.*granted/);
@@ -128,7 +128,7 @@ it('Figure 8 opens at its marked step, with the logs beside the story in the fir
     ['.story', '.story [aria-current]', '.logs', 'footer'].map((part) => page.locator(part).boundingBox()),
   );
   const bottom = (box: typeof story) => (box?.y ?? NaN) + (box?.height ?? NaN);
-  expect(await page.locator('.story [aria-current]').innerText()).toContain('the bug first matters here');
+  expect(await page.locator('.story [aria-current]').innerText()).toContain('the bug matters here');
   expect(row?.y).toBeGreaterThan(story?.y ?? NaN);
   expect(bottom(row)).toBeLessThanOrEqual(bottom(story));
   expect(Math.max(bottom(story), bottom(logs))).toBeLessThan(footer?.y ?? NaN);
@@ -268,8 +268,8 @@ it('the command finds a bug, and serves its failure', { timeout: 300_000 }, asyn
   await visit(page, url);
 
   const property = /^broken +(.*), at /m.exec(said)?.[1];
-  expect(said).toContain('^ the bug first matters here');
-  expect(await page.locator('.story').innerText()).toContain('the bug first matters here');
+  expect(said).toContain('^ the bug matters here');
+  expect(await page.locator('.story').innerText()).toContain('the bug matters here');
   expect(said).toMatch(/^faulty .*^ +> +leader \?\?= alive.*^fixed$/ms);
   expect(await panel(page, `Broken: ${property}`).count()).toBe(1);
   expect(await panel(page, 'Bug').innerText()).toContain('A broker outside the ISR is elected');

@@ -41,6 +41,8 @@ export const leases: Lesson = {
                 request?.type === 'lease read' && request.key === KEY && revision < newest,
             );
           },
+          whyMissed: ({ leaders }) =>
+            leaders.includes(leader) ? undefined : `Node ${leader} no longer leads.`,
           solve: (solver) => void solver.ask(leader, { type: 'lease read', key: KEY }),
         },
       ],
@@ -68,6 +70,10 @@ export const twoPhaseCommit: Lesson = {
     );
     const hasIntent = (now: Cluster, group: number): boolean =>
       now.up.some((node) => (now.replica(node, group)?.partition.transactions.intents.size ?? 0) > 0);
+    const isOpen = (now: Cluster): boolean =>
+      !now.hasAnswered(coordinator) && groups.every((group) => hasIntent(now, group));
+    const isStillDown = (now: Cluster, then: Cluster): boolean =>
+      now.downSinceUs(coordinator) === then.downSinceUs(coordinator);
     stage.ask(coordinator, { type: 'write', key: KEY, otherKey, value: 'new' });
     stage.until((now) => groups.every((group) => hasIntent(now, group)));
     return {
@@ -78,15 +84,21 @@ export const twoPhaseCommit: Lesson = {
       goals: [
         {
           text: `Crash node ${coordinator} before it tells them the outcome.`,
-          isMet: (now) => !now.up.includes(coordinator) && groups.every((group) => hasIntent(now, group)),
+          isMet: (now) => !now.up.includes(coordinator) && isOpen(now),
+          whyMissed: (now) => (isOpen(now) ? undefined : 'The outcome of the transaction is already known.'),
           solve: (solver) => solver.act({ type: 'Crash', node: coordinator }),
         },
         {
           text: `Leave it down. Read "${KEY}" through another node, and play until both groups have no intents.`,
-          isMet: (now) =>
+          isMet: (now, then) =>
+            isStillDown(now, then) &&
+            [...succeeded('got', now, then), ...succeeded('doesNotExist', now, then)].some(
+              ({ request }) => request?.key === KEY,
+            ) &&
             now.up.length === 2 &&
-            !now.up.includes(coordinator) &&
             groups.every((group) => isLevel(now, group) && !hasIntent(now, group)),
+          whyMissed: (now, then) =>
+            isStillDown(now, then) ? undefined : `Node ${coordinator} has been restarted.`,
           solve: (solver, then) => void solver.ask(then.up[0] ?? 0, { type: 'read', key: KEY }),
         },
       ],
@@ -112,8 +124,9 @@ export const exactlyOnce: Lesson = {
         {
           text: `Crash node ${leader}. Select another node, and retry request ${id} there.`,
           isMet: (now) =>
-            !now.up.includes(leader) &&
-            succeeded('set', now).some((ask) => ask.id === id && ask.revision === 0),
+            succeeded('set', now).some(
+              (ask) => ask.id === id && ask.revision === 0 && ask.atUs >= now.downSinceUs(leader),
+            ),
           solve(solver) {
             solver.act({ type: 'Crash', node: leader });
             solver.act({ type: 'Ask', node: second, id, request: { type: 'write', key: KEY, value: 'red' } });

@@ -30,6 +30,8 @@ export interface Goal {
    * the lesson.
    */
   isMet(now: Cluster, then: Cluster): boolean;
+  /** Why the goal can no longer be met in this run, if that is so. */
+  whyMissed?(now: Cluster, then: Cluster): string | undefined;
   /** Meets the goal with actions that a user can take. */
   solve(stage: Stage, then: Cluster): void;
 }
@@ -54,7 +56,7 @@ export function raftOf(node: number, holds: (raft: GroupState['raft']) => boolea
 
 /** The reads or writes that succeeded between two moments. */
 export function succeeded(
-  code: 'set' | 'got',
+  code: 'set' | 'got' | 'doesNotExist',
   now: Cluster,
   then?: Cluster,
 ): readonly (ManualAnswer['ask'] & { readonly revision: number })[] {
@@ -62,6 +64,14 @@ export function succeeded(
     const outcome = answer as { readonly code: number; readonly revision: number };
     return outcome.code === KeyValueCode[code] ? [{ ...ask, revision: outcome.revision }] : [];
   });
+}
+
+/** The number of different writes that were sent after these nodes had crashed, and have succeeded while they are still down. */
+export function writesWithout(nodes: readonly number[], now: Cluster): number {
+  const sinceUs = Math.max(...nodes.map(now.downSinceUs));
+  const writes = succeeded('set', now);
+  const isLate = (id: number): boolean => writes.every((one) => one.id !== id || one.atUs >= sinceUs);
+  return new Set(writes.map(({ id }) => id).filter(isLate)).size;
 }
 
 /** The key that the lessons read and write, and that the viewer suggests for a request. */

@@ -69,6 +69,10 @@ export function openLesson(id: string, system: AnySystem): OpenLesson {
         paper: lesson.paper,
         startUs,
         goals: goals.map((goal, place) => ({ text: goal.text, isMet: place < done })),
+        missed: goals[done]?.whyMissed?.(
+          clusterAt(record, Math.max(n, first)),
+          clusterAt(record, met[done - 1] ?? first),
+        ),
         conclusion: done === goals.length ? conclusion : undefined,
       };
     },

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../core/machine/units.js';
 import { isJoint } from '../../../core/raft/configuration.js';
 import { termAt } from '../../../core/raft/log.js';
 import { newestOf } from '../../../core/raft/state.js';
-import { isLevel, RAFT_PAPER, raftOf, succeeded, write, type Lesson } from './lesson.js';
+import { isLevel, RAFT_PAPER, raftOf, succeeded, write, writesWithout, type Lesson } from './lesson.js';
 import type { Cluster } from './stage.js';
 
 export const election: Lesson = {
@@ -35,37 +35,30 @@ export const election: Lesson = {
 export const replication: Lesson = {
   paper: `${RAFT_PAPER}, section 5.3`,
   cluster: { nodes: 3 },
-  prepare: (stage, [leader, second]) => {
-    const commitOf = ({ replica }: Cluster, node: number): number => replica(node)?.raft.commit ?? 0;
-    const first = commitOf(stage.until(isLevel), leader);
-    return {
-      text: [
-        'The leader appends each write to its log, and sends it to the followers. An entry is committed when a majority has it on disk.',
-        'The table shows each log. A cell holds the term of its entry, and is filled once the node knows that the entry is committed.',
-      ],
-      goals: [
-        {
-          text: `Crash node ${second}. Then write twice through node ${leader}, and play until both writes are committed.`,
-          isMet: (now) =>
-            !now.up.includes(second) &&
-            now.leaders.some((node) => commitOf(now, node) >= first + 2) &&
-            succeeded('set', now).length >= 2,
-          solve(solver) {
-            solver.act({ type: 'Crash', node: second });
-            write(solver, leader, 'red');
-            write(solver, leader, 'green');
-          },
+  prepare: (_, [leader, second]) => ({
+    text: [
+      'The leader appends each write to its log, and sends it to the followers. An entry is committed when a majority has it on disk.',
+      'The table shows each log. A cell holds the term of its entry, and is filled once the node knows that the entry is committed.',
+    ],
+    goals: [
+      {
+        text: `Crash node ${second}. Then write twice through node ${leader}, and play until both writes are committed.`,
+        isMet: (now) => writesWithout([second], now) >= 2,
+        solve(solver) {
+          solver.act({ type: 'Crash', node: second });
+          write(solver, leader, 'red');
+          write(solver, leader, 'green');
         },
-        {
-          text: `Restart node ${second}, and let it catch up.`,
-          isMet: (now) => now.up.length === 3 && isLevel(now),
-          solve: (solver) => solver.heal(second),
-        },
-      ],
-      conclusion:
-        'Each append names the entry before it. A follower that lacks this entry refuses, and the leader goes back until both logs match.',
-    };
-  },
+      },
+      {
+        text: `Restart node ${second}, and let it catch up.`,
+        isMet: (now) => now.up.length === 3 && isLevel(now),
+        solve: (solver) => solver.heal(second),
+      },
+    ],
+    conclusion:
+      'Each append names the entry before it. A follower that lacks this entry refuses, and the leader goes back until both logs match.',
+  }),
 };
 
 export const quorums: Lesson = {
@@ -79,7 +72,7 @@ export const quorums: Lesson = {
     goals: [
       {
         text: 'Crash two nodes. Then get a write acknowledged.',
-        isMet: (now, then) => now.up.length === 3 && succeeded('set', now, then).length > 0,
+        isMet: (now) => now.up.length === 3 && writesWithout(now.down, now) > 0,
         solve(stage) {
           stage.act({ type: 'Crash', node: second });
           stage.act({ type: 'Crash', node: third });
@@ -93,7 +86,8 @@ export const quorums: Lesson = {
       },
       {
         text: 'Restart just one node, wait for a leader, and get a write acknowledged again.',
-        isMet: (now, then) => now.up.length === 3 && succeeded('set', now, then).length > 0,
+        isMet: (now, then) =>
+          now.up.length === 3 && succeeded('set', now, then).length > 0 && writesWithout(now.down, now) > 0,
         solve(stage) {
           stage.heal(second);
           stage.until(isLevel);
@@ -136,6 +130,12 @@ export const figure8: Lesson = {
         {
           text: `Get entry ${index} of node ${voter} overwritten. Before you press Play, crash node ${first} and restart node ${rival}.`,
           isMet: raftOf(voter, ({ log, commit }) => termAt(log, index) === rivalTerm && commit >= index),
+          whyMissed: (now) =>
+            now.up.some((node) =>
+              raftOf(node, ({ log, commit }) => termAt(log, index) === oldTerm && commit >= index)(now),
+            )
+              ? `An entry of the new term has committed entry ${index} with it, so it is safe now.`
+              : undefined,
           solve(solver) {
             solver.act({ type: 'Crash', node: first });
             solver.heal(rival);

@@ -13,15 +13,20 @@ import { activeFaults } from '../active-faults.js';
 import { countWhile, type ManualAnswer, type RunRecord } from '../run.js';
 import { simulatedRun } from '../simulated-run.js';
 import type { AnySystem } from '../../system/system.js';
-import { stateAt } from '../../trace/timeline.js';
+import { lastOfNode, stateAt } from '../../trace/timeline.js';
 
 /** The cluster after one event. */
 export interface Cluster {
   readonly up: readonly number[];
+  readonly down: readonly number[];
   /** The nodes that believe that they lead group 1. */
   readonly leaders: readonly number[];
   /** Undefined while the node is down. */
   replica(node: number, group?: number): GroupState | undefined;
+  /** When the node crashed. Infinity while it is up. */
+  readonly downSinceUs: (node: number) => number;
+  /** Whether the node has sent an answer to a client, which may still be on its way. */
+  hasAnswered(node: number): boolean;
   readonly answers: readonly ManualAnswer[];
 }
 
@@ -50,7 +55,13 @@ export function clusterAt({ timeline, answers }: RunRecord, n: number): Cluster 
   const up = timeline.nodes.filter((node) => stateAt(timeline, node, n) !== undefined);
   return {
     up,
+    down: timeline.nodes.filter((node) => !up.includes(node)),
+    hasAnswered: (node) =>
+      (timeline.linesOf.get(node) ?? []).some(
+        (line) => line <= n && timeline.moments[line - 1]?.effects.some(({ type }) => type === 'Reply'),
+      ),
     replica,
+    downSinceUs: (node) => (up.includes(node) ? Infinity : (lastOfNode(timeline, node, n)?.line.at ?? 0)),
     leaders: up.filter((node) => replica(node)?.raft.role === 'leader'),
     answers: answers.filter((one) => one.atUs <= atUs),
   };

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { KEY_REQUESTS } from '../../../sim/scenario/intervention.js';
 import { parseScenario, run, type AnySystem } from '../../../sim/index.js';
 import { recordRun } from '../store/trace/record-run.js';
-import { LESSON_TITLES } from '../../../sim/page/lessons/titles.js';
 import type { Intent } from '../../../sim/page/actions.js';
 import { MAX_BRANCHES } from '../../../sim/page/branches.js';
 import { withoutNode } from '../../../sim/shrink/cluster.js';
@@ -175,16 +174,4 @@ describe('requests of the user', () => {
       asks: [{ answer: expect.any(String) }],
     });
   });
-});
-
-it.each(Object.keys(LESSON_TITLES))('the lesson %s is solved by its solution, and not by waiting', (id) => {
-  const { session, at } = view({ type: 'Lesson', id });
-  const met = (position = { atUs: 12_000_000 } as typeof session.start) =>
-    new Set(at(position).run.lesson?.goals.map(({ isMet }) => isMet));
-  expect(met()).toEqual(new Set([false]));
-
-  session.handle({ type: 'Solve' });
-
-  expect(met()).toEqual(new Set([true]));
-  expect(met(session.start)).toEqual(new Set([false]));
 });

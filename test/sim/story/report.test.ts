@@ -108,7 +108,7 @@ it('the step that throws has a row, though the trace has no line for it', () => 
   expect(storyOf(throwing, scenario).focus).toBe('701 ms node 1 is asked 1002 ^ this step fails\n');
 });
 
-it('on request, the first step in which the plain system differs from the variant is marked', () => {
+it('on request, the step in which the variant matters is marked', () => {
   const varied = systemOf(keeper(), {
     variants: { deaf: { about: 'Ignores a value.' } },
     machine: ({ node, nodes, variant }: { node: NodeId; nodes: number; variant?: string }) =>
@@ -117,9 +117,9 @@ it('on request, the first step in which the plain system differs from the varian
   const deaf = { ...scenario, variant: 'deaf' };
 
   expect(storyOf(varied, deaf, { marksVariant: true }).focus).toMatch(
-    /is asked 1002.* \^ the bug first matters/,
+    /is asked 1002.* \^ the bug matters here/,
   );
-  expect(storyOf(varied, deaf).run).not.toContain('first matters');
+  expect(storyOf(varied, deaf).run).not.toContain('matters here');
 });
 
 it('control characters in the words of the author do not reach the terminal', () => {

@@ -5,7 +5,7 @@ import type { LessonFrame } from '../../../../sim/page/protocol.js';
 import { goTo, player, send, togglePlay } from './player.js';
 
 export function LessonPanel({
-  lesson: { text, paper, startUs, goals, conclusion },
+  lesson: { text, paper, startUs, goals, missed, conclusion },
 }: {
   readonly lesson: LessonFrame;
 }): VNode {
@@ -31,6 +31,11 @@ export function LessonPanel({
             </li>
           ))}
         </ol>
+        {missed !== undefined && (
+          <p class="verdict">
+            <b>Too late.</b> {missed} Go back to the start, and try again.
+          </p>
+        )}
         {conclusion === undefined ? (
           <div class="row">
             <button onClick={() => void solve()}>Show a solution</button>

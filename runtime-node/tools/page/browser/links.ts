@@ -42,7 +42,11 @@ async function open(link: URLSearchParams, files: readonly File[]): Promise<void
     const [actions, branches] = [dataIn(link, 'actions'), dataIn(link, 'branches')];
     const source = await sourceOf(link, files);
     if (mine !== openings) return;
-    const { error, moveTo = {}, node = FIRST_VIEW.node } = await send({ type: 'Open', source, actions, branches });
+    const {
+      error,
+      moveTo = {},
+      node = FIRST_VIEW.node,
+    } = await send({ type: 'Open', source, actions, branches });
     if (mine !== openings) return;
     if (error !== undefined) throw new Error(error);
     chosen = files;

@@ -7,7 +7,6 @@ import type { OwnStory } from '../../../story/form.js';
 import type { Timeline } from '../../../trace/timeline.js';
 import type { Failure } from '../../../world/state.js';
 import { isCall, isRoutine, placeOf, withRemark, type Action, type ProgramRun } from './actions.js';
-import { DIVERGES } from '../../../story/divergence.js';
 import type { InjectedFault, RunFacts } from '../../../story/facts.js';
 import { faultStory } from '../../../story/fault-entries.js';
 import { hintFor } from './hints.js';
@@ -64,7 +63,7 @@ export function programStory(
   const mark = (action: Action | undefined, text: string): void =>
     void (action !== undefined && marks.set(action, [...(marks.get(action) ?? []), text]));
   mark(suspects.since, 'the property has been false since this commit');
-  mark(diverges, DIVERGES);
+  mark(diverges, 'the bug first matters here: the correct code does something else');
   const sourceOf = sourceWords(run);
   const entryOf = (action: Action): Entry =>
     (marks.get(action) ?? []).reduce((entry, text) => withRemark(entry, 'mark', text), {

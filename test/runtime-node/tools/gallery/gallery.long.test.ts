@@ -45,7 +45,7 @@ describe.each(catalog.filter(({ reportFile }) => reportFile === undefined))(
       if (plot !== undefined)
         return expect([plot.successes.at(-1), plot.fixed?.at(-1) !== 0]).toEqual([0, true]);
       expect(scenario.schedule).toBeDefined();
-      expect(rows.filter(({ mark }) => mark?.includes('first matters'))).toHaveLength(1);
+      expect(rows.filter(({ mark }) => mark?.includes('the bug matters here'))).toHaveLength(1);
     });
   },
 );
