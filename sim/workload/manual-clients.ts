@@ -47,7 +47,7 @@ export function startManualClients<S, M, Q, A, D, I, O>(
     const id = history.length;
     const open: Operation<I, O> = {
       id,
-      client: `${number}.0`,
+      client: `request ${first.id}`,
       ...drawn,
       invokedAt: world.nowUs,
       answeredAt: undefined,

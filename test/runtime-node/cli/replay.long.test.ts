@@ -229,10 +229,7 @@ describe('a trace of a release', () => {
 
   it('opens with messages that this version cannot read', async () => {
     const unreadable = join(folder, 'unreadable.jsonl');
-    writeFileSync(
-      unreadable,
-      readFileSync('traces/format-2.jsonl', 'utf8').replaceAll('"message":"', '"message":"////'),
-    );
+    writeFileSync(unreadable, readFileSync(file, 'utf8').replaceAll('"message":"', '"message":"////'));
 
     expect(await replay(unreadable, '--why', '200')).toMatchObject({
       exitCode: 0,

@@ -134,7 +134,7 @@ describe('a lost message', () => {
 describe('requests of the user', () => {
   it('are checked for linearizability', () => {
     expect(run(staleRead()).failure?.operations?.map(({ text }) => text)).toEqual([
-      expect.stringContaining('set "green"'),
+      expect.stringMatching(/^request 2 .*set "green"/),
       expect.stringContaining('got "red"'),
     ]);
   });

@@ -108,7 +108,27 @@ it('the step that throws has a row, though the trace has no line for it', () => 
   expect(storyOf(throwing, scenario).focus).toBe('701 ms node 1 is asked 1002 ^ this step fails\n');
 });
 
-it('on request, the step in which the variant matters is marked', () => {
+it('the mark of a variant passes over its harmless steps', () => {
+  const answering = (answers: Record<number, number>): Actor<object, Note, number, number> => ({
+    initial: {},
+    request: (_own, value, token, { reply }) => reply(token, answers[value] ?? value),
+  });
+  const varied = systemOf(answering({}), {
+    variants: { odd: { about: 'Gives other answers.' } },
+    machine: ({ node, nodes, variant }: { node: NodeId; nodes: number; variant?: string }) =>
+      createMachine({
+        node,
+        nodes,
+        actors: { one: answering(variant ? { 1_001: 0, 1_002: -1, 1_003: 0 } : {}) },
+      }),
+  });
+
+  expect(storyOf(varied, { ...scenario, variant: 'odd' }, { marksVariant: true }).focus).toMatch(
+    /is asked 1002.* \^ the bug matters here/,
+  );
+});
+
+it('a variant is not called the cause of a failure that the plain system has too', () => {
   const varied = systemOf(keeper(), {
     variants: { deaf: { about: 'Ignores a value.' } },
     machine: ({ node, nodes, variant }: { node: NodeId; nodes: number; variant?: string }) =>
@@ -117,9 +137,9 @@ it('on request, the step in which the variant matters is marked', () => {
   const deaf = { ...scenario, variant: 'deaf' };
 
   expect(storyOf(varied, deaf, { marksVariant: true }).focus).toMatch(
-    /is asked 1002.* \^ the bug matters here/,
+    /is asked 1002.* \^ .*the cause is not known/,
   );
-  expect(storyOf(varied, deaf).run).not.toContain('matters here');
+  expect(storyOf(varied, deaf).run).not.toContain('correct code');
 });
 
 it('control characters in the words of the author do not reach the terminal', () => {

@@ -11,6 +11,7 @@ import { CHAINS } from './bugs/chains.js';
 import { COMPARISONS } from './bugs/comparisons.js';
 import { DIFFERENCES_BY_TEST } from './bugs/differences.js';
 import { WATCHES_BY_TEST } from './bugs/watches.js';
+import { LESSONS } from './bugs/lessons.js';
 import { STORY_ROWS } from './bugs/story-rows.js';
 import { GRADING } from './bugs/grading.js';
 import { PAGE_FILES } from './bugs/page-files.js';
@@ -73,6 +74,7 @@ const ALL = [
     WATCHES_BY_TEST,
     GRADING,
     STORY_ROWS,
+    LESSONS,
     GROUPS,
     GUESSES,
     PAGE_FILES,
