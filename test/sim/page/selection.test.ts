@@ -259,3 +259,10 @@ it('the last row of a long story cites only steps that have rows', () => {
   expect(rows.at(-1)?.parts[0]).toContain(`(step ${cited})`);
   expect(rows.map(({ step }) => step)).toContain(cited);
 });
+
+it('of the rows of one step of a program, each selects those of its request', () => {
+  const row = { step: 7, atMs: 0, who: 'server', parts: [] };
+  const rows: readonly PageRow[] = [{ ...row, request: 'r1' }, row, { ...row, request: 'r2' }];
+
+  expect(rows.map((each) => selectedRows(rows, 7, positionOf(each)))).toEqual(rows.map((each) => [each]));
+});
