@@ -104,7 +104,7 @@ function nodePicture(
       timers: runningTimers(timeline, last, atUs),
       changed: changed.slice(0, MAX_FIELDS + 1),
       facts: Object.fromEntries(firstFields(Object.entries(facts), (value) => clip(String(value)))),
-      log: log.slice(-DRAWN_ENTRIES).map(({ index, term, isCommitted, about = '' }) => ({
+      log: log.map(({ index, term, isCommitted, about = '' }) => ({
         index: Number(index),
         term: Number(term),
         isCommitted,
@@ -137,7 +137,11 @@ export function drawingOf(
         (value) => fieldText(subject, value),
       ),
     );
-  return { role: ROLES.test(role) ? role.toLowerCase() : role, facts, log: drawn.log ?? [] };
+  return {
+    role: ROLES.test(role) ? role.toLowerCase() : role,
+    facts,
+    log: drawn.log?.slice(-DRAWN_ENTRIES) ?? [],
+  };
 }
 
 /** Lists and records come last, because they are wide. */

@@ -19,7 +19,7 @@ import type { Opened } from '../open-file.js';
 import type { Excerpt, Position } from '../protocol.js';
 import { createRecord } from '../run.js';
 import type { ExportedRun, Looks } from './format.js';
-import { readPool } from './value-pool.js';
+import { readPool } from './read-pool.js';
 
 /** A file cannot hold a form's functions. Its report is already made, so programs need no more than the form of hosts. */
 const FORMS = [MACHINE_FORM, HOSTS_FORM, REPLICATED_FORM, ENTITIES_FORM];

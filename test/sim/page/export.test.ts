@@ -8,7 +8,8 @@ import { recordSystem, type AnySystem } from '../../../sim/index.js';
 import { formatTrace, type TraceLine } from '../../../sim/trace/record.js';
 import { exportRun } from '../../../sim/page/export/export-run.js';
 import { MAX_EXPORTED_EVENTS } from '../../../sim/page/export/format.js';
-import { createPool, readPool } from '../../../sim/page/export/value-pool.js';
+import { readPool } from '../../../sim/page/export/read-pool.js';
+import { createPool } from '../../../sim/page/export/value-pool.js';
 import { openFiles } from '../../../sim/page/open-file.js';
 import { unfold } from '../../../sim/system/plain-subject.js';
 import { quiet, systemOf, type Note } from '../story/systems.js';
@@ -92,4 +93,31 @@ it('any value comes back from the pool, a shared part is written once, and a cyc
   );
   expect(through([{ a: [1] }, { a: [1] }]).size).toBe(3);
   expect(through(cycle).value).toEqual(['…']);
+});
+
+it('the versions of a long collection come back from the pool, and each costs about its change', () => {
+  const change = fc.tuple(
+    fc.nat(),
+    fc.nat(2),
+    fc.array(fc.oneof(fc.nat(2), fc.constant([0]), fc.nat()), { maxLength: 2 }),
+  );
+  fc.assert(
+    fc.property(fc.array(change, { minLength: 20, maxLength: 40 }), (changes) => {
+      let spent = 0;
+      const pool = createPool(unfold, (characters) => (spent += characters));
+      let list: unknown[] = Array.from({ length: 1_500 }, (_, i) => 1_000 + i);
+      const fields = Object.fromEntries(list.slice(0, 40).map((item, i) => [`k${i}`, item]));
+      pool.add(list);
+      const first = spent;
+      const versions = changes.map(([at, removed, added]) => {
+        list = list.toSpliced(at % list.length, removed, ...added);
+        return { lists: [list], fields };
+      });
+      const roots = versions.map(pool.add);
+
+      expect(roots.map(readPool(pool.entries).valueOf)).toEqual(versions);
+      expect((spent - first) / versions.length).toBeLessThan(first / 10);
+    }),
+    { seed: 1, numRuns: 5 },
+  );
 });
