@@ -266,3 +266,21 @@ it('of the rows of one step of a program, each selects those of its request', ()
 
   expect(rows.map((each) => selectedRows(rows, 7, positionOf(each)))).toEqual(rows.map((each) => [each]));
 });
+
+it('a machine with many fields shows the changed one first, and counts those that it leaves out', () => {
+  const others = Object.fromEntries(Array.from({ length: 27 }, (_, i) => [`f${i}`, i]));
+  const wide = systemOf<{ last: number }>({
+    initial: { ...others, last: 0 },
+    request(own, value, token, { reply }) {
+      own.last = value;
+      reply(token, -1);
+    },
+  });
+  const { at, session } = open(wide, quiet(wide, [10]));
+
+  const { run, cluster } = at(session.start);
+
+  expect(run.selected?.fields[0]).toEqual({ name: 'last', text: '1001', isChanged: true });
+  expect(run.selected?.fields.at(-1)?.text).toBe('4 more');
+  expect(Object.values(cluster.nodes[0]?.facts ?? {}).at(-1)).toBe('4 more');
+});
