@@ -80,8 +80,8 @@ export interface LivePartition extends PartitionLeader {
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly keys: number;
-  /** Empty unless this node leads. `lag` counts entries. */
-  readonly followers: readonly { readonly node: number; readonly matchIndex: number; readonly lag: number }[];
+  /** Empty unless this node leads. `lag` counts entries, and is null until the follower has confirmed one to this leader. */
+  readonly followers: readonly { readonly node: number; readonly lag: number | null }[];
 }
 
 export interface LiveTable {

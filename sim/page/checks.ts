@@ -36,9 +36,12 @@ export function checksOf(record: RunRecord, system: AnySystem): Checks | undefin
     idle: names(false),
     operations,
     answered,
-    asks: asks
-      .slice(-MAX_ASKS)
-      .map((ask) => ({ ...askRow(record, ask, Infinity), tookEffect: tookEffect?.(ask, states, scenario) })),
+    asks: asks.slice(-MAX_ASKS).map((ask) => ({
+      ...askRow(record, ask, Infinity),
+      // The nodes know that a request took effect, but not by which attempt.
+      tookEffect:
+        asks.findLast(({ id }) => id === ask.id) === ask ? tookEffect?.(ask, states, scenario) : undefined,
+    })),
     earlier: Math.max(0, asks.length - MAX_ASKS),
   };
 }

@@ -1,7 +1,7 @@
 /** The nodes of a run at one moment, and the messages between them. */
 
 import { isObject } from '../story/changes.js';
-import { wordingOf } from '../system/form-of.js';
+import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { briefFor } from '../system/plain-subject.js';
 import { isHidden } from '../story/hidden-fields.js';
 import { actorsOf } from '../system/timers.js';
@@ -54,8 +54,12 @@ function withDifferingParts(
 ): readonly NodePicture[] {
   const { subject } = timeline;
   const drawn = pictures.filter(({ role }) => role !== 'off' && role !== 'error' && role !== NOT_RECORDED);
-  const states = drawn.map(({ node }) => new Map(fieldsOf(subject, stateBefore(timeline, node, n + 1))));
+  const { drawnValues } = formOfSubject(subject);
+  const states = drawn.map(
+    ({ node }) => new Map((drawnValues ?? fieldsOf)(subject, stateBefore(timeline, node, n + 1))),
+  );
   const isField = (name: string): boolean =>
+    drawnValues !== undefined ||
     drawn.every(({ facts }, i) => facts[name] === fieldText(subject, states[i]?.get(name)));
   const parts = Object.keys(drawn[0]?.facts ?? {})
     .filter(isField)

@@ -22,9 +22,10 @@ export function exploredIn(system: AnySystem): AnySystem {
   return formOf(system).exploring.abstraction ?? system;
 }
 
-export function exploredTraceRun(trace: Trace<Scenario>, system: AnySystem): Run {
+/** @param isRecorded false for a trace that the current code has just made, which has nothing to compare with. */
+export function exploredTraceRun(trace: Trace<Scenario>, system: AnySystem, isRecorded = true): Run {
   const { scenario, failure } = trace.header;
-  const run = replayedRun(trace, subjectOf(system, scenario));
+  const run = replayedRun(trace, subjectOf(system, scenario), isRecorded);
   run.record.check = failure
     ? (formOf(system).checkOf?.(failure.property) ??
       system.properties?.find(({ name }) => name === failure.property)?.holds)
@@ -60,7 +61,7 @@ export function exploredSystemRun({ settings, steps }: Schedule, given: AnySyste
       scenario,
       failure: breach === undefined ? null : { ...breach, atUs: lines.at(-1)?.at ?? 0 },
     };
-    const run = exploredTraceRun({ header, lines }, system);
+    const run = exploredTraceRun({ header, lines }, system, false);
     if (stuck !== undefined)
       run.record.notes.push(
         `Step ${actions.length + 1} cannot be taken with this version of the code: ${stuck.step}`,

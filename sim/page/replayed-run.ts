@@ -32,7 +32,7 @@ const LOOKAHEAD = 300;
  * Opens a trace for the viewer, and replays it on demand.
  *
  * @param subject the system's trace adapter; undefined if its code is missing. Then there are events, but no states.
- * @param isVerifiable false for a redacted recording, which has nothing to compare with.
+ * @param isVerifiable false for a trace that has nothing to compare with, such as a redacted recording.
  */
 export function replayedRun(
   trace: Trace<Scenario>,

@@ -11,6 +11,7 @@ import { applyEntry } from '../../core/replicated/results.js';
 import { nodeOf } from '../../core/replicated/roster.js';
 import type { Body, Message, ReplicatedState } from '../../core/replicated/state.js';
 import { rowsOf } from '../../core/replicated/table.js';
+import { many } from '../story/rows.js';
 import type { Form } from '../system/forms.js';
 import { isFieldName, showData, unfold, type Description } from '../system/plain-subject.js';
 import { drawRaft } from '../trace/drawing.js';
@@ -57,7 +58,7 @@ export const DESCRIPTION: Description<ReplicatedState, Message, Request, Answer>
   draw({ raft, replica }) {
     const drawn = drawRaft(raft);
     const own = Object.entries(replica === undefined ? {} : openContents(replica.contents)).map(
-      ([name, value]) => [`state.${name}`, numberOf(value) ?? shown(value)] as const,
+      ([name, value]) => [`state.${name}`, factOf(value)] as const,
     );
     return {
       ...drawn,
@@ -72,6 +73,11 @@ export const DESCRIPTION: Description<ReplicatedState, Message, Request, Answer>
     };
   },
 };
+
+function factOf(value: unknown): string | number {
+  const size = numberOf(value);
+  return typeof value === 'number' ? value : size === undefined ? shown(value) : many(size, 'item');
+}
 
 /** A number, or the size of a collection. */
 function numberOf(value: unknown): number | undefined {

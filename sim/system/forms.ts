@@ -52,6 +52,8 @@ export interface StalledRun {
 interface PageSteps {
   /** A few lines on a state. Undefined leaves it to the adapter. */
   readonly summaryOf?: (subject: TraceSubject, state: unknown) => readonly string[] | undefined;
+  /** The values behind the drawn facts, by the names of those facts. By default they are the fields of the state. */
+  readonly drawnValues?: (subject: TraceSubject, state: unknown) => readonly (readonly [string, unknown])[];
   /** What an exported run keeps of the state after line `n`; by default all. */
   readonly exportedState?: (n: number) => unknown;
   /** The timers that a node has set, after its step `last`. By default the page shows none. */

@@ -144,9 +144,9 @@ const OTHER_ADVICE = {
   'runtime-node/cli/cluster/backup.ts': [1, 'what a node says of its backup'],
   'runtime-node/cli/cluster/recover.ts': [1, 'a read-only folder cannot be locked'],
   'runtime-node/cli/cluster/restore.ts': [3, 'what the restored data lacks'],
-  'runtime-node/cli/cluster/status.ts': [1, 'what the nodes say of their health'],
   'runtime-node/cli/cluster/workflow.ts': [1, 'what a real run has noted'],
   'runtime-node/cli/sim/view.ts': [1, 'what an exported page shows or leaves out'],
+  'runtime-node/service/live/notices.ts': [1, 'what the nodes say of their health'],
   'runtime-node/service/modules/load-module.ts': [1, 'the named file is older than its source'],
   // It becomes an error at the end of the process.
   'runtime-node/service/check/awaited.ts': [1, 'nothing awaits a check yet'],

@@ -40,8 +40,7 @@ export function describeReplica<Snapshot>(
     keys: status.keys,
     followers: followers.map(({ peer, match }) => ({
       node: nodeOf(peer),
-      matchIndex: match,
-      lag: lastIndex - match,
+      lag: match === 0 ? null : lastIndex - match,
     })),
   };
 }

@@ -290,7 +290,7 @@ describe('bad arguments', () => {
     ['sequence create s --initial-value x', '--initial-value wants a whole number'],
     [`run ${SCRIPT} --param x`, '--param wants a name and a value'],
     ['run none.script', "the script cannot be read: ENOENT: no such file or directory, stat 'none.script'"],
-    ['run core', 'the script cannot be read: EISDIR'],
+    ['run core', 'the script cannot be read: it is a folder'],
     ['range a --limit 0', '--limit wants a whole number of 1 or more'],
   ])('%s', async (line, words) => {
     const node = await fakeNode(500);

@@ -49,6 +49,14 @@ describe('after "Heal and check"', () => {
     expect(cluster.flights.filter(({ arrives, isWaiting }) => !arrives && isWaiting !== true)).toEqual([]);
   });
 
+  it('the effect of a retry is not said of the first attempt', () => {
+    const { at, act, leader } = healedSplit();
+
+    const { checks } = at(act(at({}).atUs, write(1, leader, 'colour', 'red')) ?? expect.fail()).run;
+
+    expect(checks?.asks.map(({ tookEffect }) => tookEffect)).toEqual([undefined, true, true]);
+  });
+
   it('a read is answered and checked, and the past stays', () => {
     const { at, act, leader } = healedSplit();
     const before = at({});

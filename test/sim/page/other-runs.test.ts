@@ -48,6 +48,22 @@ const changedReader: SourceReader = {
   lineOf: () => undefined,
 };
 
+it('the replicas of a map differ by its entries, also if their sizes are equal', () => {
+  const wallets = defineReplicated({
+    name: 'wallets',
+    initial: { coins: new Map([['bo', 0]]) },
+    apply: ({ coins }, more: number) => void coins.set('bo', (coins.get('bo') ?? 0) + more),
+    commands: fc.constant(2),
+    always: { 'nobody is rich': ({ coins }) => (coins.get('bo') ?? 0) < 5 },
+  }) as unknown as AnySystem;
+  const { at, session } = view(fileOf(traceBy(wallets)), wallets);
+
+  for (const { cluster } of [at({}), view({ type: 'Exported', text: session.exported?.() ?? '' }).at({})]) {
+    expect(cluster.nodes.map(({ facts }) => facts['state.coins'])).toEqual(['1 item', '1 item', '1 item']);
+    expect(new Set(cluster.nodes.map(({ parts }) => parts?.[0]?.text)).size).toBeGreaterThan(1);
+  }
+});
+
 describe('the failure of a trace', () => {
   it('is not in doubt if changed code still has it', () => {
     expect(view(fileOf(failing), strict, undefined, changedReader).at({}).run.doubt).toBeUndefined();
@@ -125,8 +141,9 @@ it('a message under way at the end of a trace is not shown as lost', () => {
 
   const { flights } = view(fileOf(formatTrace(header, lines.slice(0, last + 1))), loose).at({}).cluster;
 
-  expect(flights.filter(({ arrives }) => !arrives).map(({ isUnknown }) => isUnknown)).toContain(true);
-  expect(flights.filter(({ arrives, isUnknown }) => !arrives && isUnknown !== true)).toEqual([]);
+  expect(new Set(flights.filter(({ arrives }) => !arrives).map(({ isWaiting }) => isWaiting))).toEqual(
+    new Set([true]),
+  );
 });
 
 describe('the output of explore --json', () => {

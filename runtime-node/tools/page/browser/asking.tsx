@@ -10,6 +10,11 @@ interface Asking {
   readonly outcome: VNode;
 }
 
+/** An answer stays on a page that goes on, so it says when it came. */
+export function timeOfDay(): string {
+  return `${new Date().toISOString().slice(11, 19)} UTC`;
+}
+
 export function useAsking(): Asking {
   const [result, setResult] = useState<{
     readonly isBusy?: true;
@@ -23,7 +28,7 @@ export function useAsking(): Asking {
       setResult({ isBusy: true });
       work().then(
         (done) => setResult(typeof done === 'string' ? { done } : {}),
-        (error: Error) => setResult({ error: error.message }),
+        (error: Error) => setResult({ error: `${timeOfDay()}: ${error.message}` }),
       );
     },
     outcome: (

@@ -270,7 +270,9 @@ function Logs({ nodes }: { readonly nodes: readonly NodePicture[] }): VNode {
         head={['log', ...indexes.map(String)]}
         rows={nodes.map((node) => [node.node, ...indexes.map((index) => cell(node, index))])}
       />
-      <p class="faint">Terms of entries. Filled: committed.</p>
+      <p class="faint">
+        Terms of entries. Filled: committed. Empty: not in the log, or already in a snapshot.
+      </p>
     </div>
   );
 }

@@ -91,7 +91,10 @@ function BrokenPanel({
     </section>
   );
   return (
-    <Panel title={`${doubt?.label ?? 'Broken'}: ${failure.property.slice(0, MAX_CHARACTERS)}`} kind="failure">
+    <Panel
+      title={`${doubt?.label ?? 'Broken'}: ${failure.property.slice(0, MAX_CHARACTERS)}`}
+      kind={doubt === undefined ? 'failure' : 'failure doubted'}
+    >
       <div class="row">
         {whole.length > detail.length && (
           <button aria-pressed={showsWhole} onClick={() => setShowsWhole(!showsWhole)}>
@@ -109,7 +112,9 @@ function BrokenPanel({
         <div>
           {doubt && <p class="changed doubt">{doubt.text}</p>}
           {text !== '' && <pre>{text}</pre>}
-          <div class="faint">{[`At ${times[failure.atUs]}`, size ?? [], conditions].flat().join(' · ')}</div>
+          <div class="faint">
+            {[`At ${times[failure.atUs]}`, size ?? [], conditions.join(' ') || []].flat().join(' · ')}
+          </div>
           {report === undefined && frame.notes.map((note) => <p class="note changed">{note}</p>)}
           {failureSource && hint}
         </div>

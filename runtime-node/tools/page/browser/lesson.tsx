@@ -36,17 +36,16 @@ export function LessonPanel({
             <b>Too late.</b> {missed} Go back to the start, and try again.
           </p>
         )}
-        {conclusion === undefined ? (
-          <div class="row">
-            <button onClick={() => void solve()}>Show a solution</button>
-            <button onClick={() => goTo({ atUs: startUs })}>Back to the start</button>
-            <span class="faint">The run pauses after each goal.</span>
-          </div>
-        ) : (
+        {conclusion !== undefined && (
           <p class="verdict">
             <b>Solved.</b> {conclusion}
           </p>
         )}
+        <div class="row">
+          {conclusion === undefined && <button onClick={() => void solve()}>Show a solution</button>}
+          <button onClick={() => goTo({ atUs: startUs })}>Back to the start</button>
+          {conclusion === undefined && <span class="faint">The run pauses after each goal.</span>}
+        </div>
       </div>
     </section>
   );

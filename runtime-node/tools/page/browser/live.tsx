@@ -86,7 +86,7 @@ function PartitionsPanel({ live, title }: LiveProps & { readonly title: string }
     if (replica === undefined)
       return [...first, '', '', '', '', '', <span class="faint">no replica here</span>];
     const { term, lastIndex, commitIndex, appliedIndex, keys, followers } = replica;
-    const lags = followers.map((one) => `node ${one.node}: ${one.lag}`).join(', ');
+    const lags = followers.map((one) => `node ${one.node}: ${one.lag ?? 'not known'}`).join(', ');
     return [...first, term, lastIndex, commitIndex, commitIndex - appliedIndex, keys, lags];
   });
   return (
@@ -96,7 +96,11 @@ function PartitionsPanel({ live, title }: LiveProps & { readonly title: string }
         head={['group', 'leader', 'term', 'last index', 'commit', 'not applied', 'keys', 'lag of followers']}
         rows={rows}
       />
-      <p class="faint">Lag counts log entries. Node {live.node} knows it for the groups that it leads.</p>
+      <p class="faint">
+        Lag counts log entries. Node {live.node} knows it for the groups that it leads.
+        {live.system.type === 'store' &&
+          ' Group 0 holds the members and the placement, and does not count under "leads".'}
+      </p>
     </Panel>
   );
 }

@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { useAsking } from './asking.js';
+import { timeOfDay, useAsking } from './asking.js';
 import { isJson, request } from './entity-requests.js';
 import { Choice, Lines, Panel } from './parts.js';
 
@@ -32,7 +32,7 @@ export function ReadPanel({ reads }: { readonly reads: readonly string[] }): VNo
     const text = JSON.stringify(value, null, 2) ?? 'undefined';
     const more = text.length - MAX_CHARS;
     setShown({
-      title: `${name} at ${new Date().toISOString().slice(11, 19)} UTC`,
+      title: `${name} at ${timeOfDay()}`,
       text: more > 0 ? `${text.slice(0, MAX_CHARS)}\n… and ${more} more characters` : text,
     });
   }

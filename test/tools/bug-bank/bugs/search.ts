@@ -64,7 +64,7 @@ export const SEARCH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'role-loses-any-disk',
       "a role's `disks` is ignored",
-      edit(ASSUMPTIONS, 'roleOf(roles, node)?.disks ?? disks', 'disks'),
+      edit(ASSUMPTIONS, 'roleOf(assumptions.roles, node)?.disks ?? ', ''),
     ),
     bug(
       'role-is-asked',
