@@ -50,7 +50,7 @@ const changedReader: SourceReader = {
 
 it('the replicas of a map differ by its entries, also if their sizes are equal', () => {
   const wallets = defineReplicated({
-    name: 'wallets',
+    name: strict.name,
     initial: { coins: new Map([['bo', 0]]) },
     apply: ({ coins }, more: number) => void coins.set('bo', (coins.get('bo') ?? 0) + more),
     commands: fc.constant(2),
@@ -178,6 +178,13 @@ describe('the output of explore --json', () => {
     expect(run.selected?.fields).toEqual([{ name: 'free', text: '-1', isChanged: true }]);
     expect(run.sources).toHaveLength(1);
     expect(run.calls).toEqual([]);
+  });
+
+  it('is not said to match a record, because it has none', () => {
+    const { at, session } = view(outputOf(strict), loose);
+    while (session.work() !== undefined);
+
+    expect(at({}).notes).toEqual(['With this version of the code nothing is broken at the end.']);
   });
 
   it('is checked with the current code, and says which code it needs', () => {

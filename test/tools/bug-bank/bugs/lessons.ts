@@ -1,4 +1,4 @@
-/** Mistakes in the goals of lessons, and in the mark of a planted bug. Each is listed under the test that finds it. */
+/** Mistakes in the goals of lessons, and in what the page claims of a run. Each is listed under the test that finds it. */
 
 import { bugsOf, edit, type Bug } from './bug.js';
 
@@ -15,6 +15,25 @@ export const LESSONS: Readonly<Record<string, readonly Bug[]>> = {
       'goal-ignores-answer',
       'a coordinator that has answered counts as silent',
       edit('sim/page/lessons/client-lessons.ts', '!now.hasAnswered(coordinator) && ', ''),
+    ),
+  ],
+  'test/sim/page/other-runs.test.ts': [
+    bug(
+      'replicas-compared-by-size',
+      'two maps of one size count as the same',
+      edit('sim/page/cluster-picture.ts', 'drawnValues !== undefined ||', ''),
+    ),
+    bug(
+      'new-run-matches-itself',
+      'an exploration that ran anew is said to match its record',
+      edit('sim/page/explored-system.ts', 'lines }, system, false)', 'lines }, system)'),
+    ),
+  ],
+  'test/sim/page/export.test.ts': [
+    bug(
+      'piece-taken-by-first-item',
+      'an export takes a known piece although a later item has changed',
+      edit('sim/page/export/value-pool.ts', 'Object.is(item, items[at + i])', 'true'),
     ),
   ],
   'test/sim/story/report.test.ts': [
