@@ -1,4 +1,5 @@
 /** A position in a text, and the operations on it that the EDN and JSON readers share. Each reader has its own mutable cursor. */
+import type { Form } from './form.js';
 import { excerpt, refuseAt, type Trouble } from './unreadable.js';
 
 export interface Cursor {
@@ -7,13 +8,17 @@ export interface Cursor {
   /** The exclusive limit for reading: the end of the text, or the end of one line. */
   readonly end: number;
   depth: number;
+  /** The items of the lists that are open, the innermost last. A list that grew by `push` would keep room for 17 items. */
+  readonly items: Form[];
+  /** Whether the lists in the fields of an entry are parsed only when they are used (`deferred.ts`). */
+  readonly defersLists: boolean;
 }
 
 /** No history nests this deep; without a limit a file of brackets would overflow the stack. */
 export const maxDepth = 200;
 
-export function cursorAt(text: string, at = 0, end = text.length): Cursor {
-  return { text, at, end, depth: 0 };
+export function cursorAt(text: string, at = 0, end = text.length, defersLists = false): Cursor {
+  return { text, at, end, depth: 0, items: [], defersLists };
 }
 
 /** The code of the next character, or -1 at the end. */
@@ -40,6 +45,15 @@ export function deeper<T>(cursor: Cursor, read: (cursor: Cursor) => T): T {
   const value = read(cursor);
   cursor.depth--;
   return value;
+}
+
+/** Whether the text between the offsets is a whole number in its canonical spelling, and not negative. Most numbers of a history are. */
+export function isPlainNumber(text: string, from: number, to: number): boolean {
+  for (let at = from; at < to; at++) {
+    const code = text.charCodeAt(at);
+    if (code < 0x30 || code > 0x39) return false;
+  }
+  return to - from === 1 || (to > from && text[from] !== '0');
 }
 
 /** The four hexadecimal digits at the cursor as a character; moves past them. */

@@ -6,10 +6,15 @@
  * printer adds in histories: `##Inf`, `#"regular expressions"` (as strings) and hexadecimal addresses. It evaluates nothing and
  * interprets no tag.
  */
-import { cursorAt, deeper, peek, readQuoted, readUnicodeEscape, refuse, type Cursor } from './cursor.js';
+import { cursorAt, deeper, isPlainNumber, peek, readQuoted, readUnicodeEscape, refuse, type Cursor } from './cursor.js';
+import { listAt } from './deferred.js';
 import type { Form } from './form.js';
 
 const escapes = { t: '\t', r: '\r', n: '\n', b: '\b', f: '\f', '\\': '\\', '"': '"' } as const;
+
+const hashCode = 0x23;
+const colonCode = 0x3a;
+const semicolonCode = 0x3b;
 
 const namedCharacters: ReadonlyMap<string, string> = new Map([
   ['newline', '\n'],
@@ -28,6 +33,30 @@ export function readEdn(text: string): readonly Form[] {
   return forms;
 }
 
+/** Passes each entry of a history to `take`: the items of the text's only list, or else its top-level forms. @throws UnreadableHistory */
+export function readEdnEntries(cursor: Cursor, take: (entry: Form) => void): void {
+  if (!skipBlanks(cursor)) return;
+  const first = cursor.at;
+  const close = skipToList(cursor);
+  if (close !== undefined) {
+    for (const start = cursor.at++; !closes(cursor, start, close); ) take(readForm(cursor));
+    if (!skipBlanks(cursor)) return;
+  }
+  // A list that is followed by more forms is an entry itself, which `take` refuses.
+  cursor.at = first;
+  while (skipBlanks(cursor)) take(readForm(cursor));
+}
+
+/** Skips tags. If a list or a vector follows, returns its closing bracket. */
+function skipToList(cursor: Cursor): string | undefined {
+  while (/^#[^\s#"(),;[\]{}]/.test(cursor.text.slice(cursor.at, cursor.at + 2))) {
+    takeWord(cursor);
+    skipBlanks(cursor);
+  }
+  const open = cursor.text[cursor.at];
+  return open === '[' ? ']' : open === '(' ? ')' : undefined;
+}
+
 /** Reads up to `limit` forms that begin between `at` and `end`, and ignores the rest. @throws UnreadableHistory */
 export function readEdnPart(text: string, at: number, end: number, limit: number): readonly Form[] {
   const cursor = cursorAt(text, at, end);
@@ -39,14 +68,14 @@ export function readEdnPart(text: string, at: number, end: number, limit: number
 /** Moves to the next form; false when there is none. */
 function skipBlanks(cursor: Cursor): boolean {
   for (;;) {
-    const character = cursor.at < cursor.end ? (cursor.text[cursor.at] as string) : '';
-    if (character === '') return false;
-    if (isBlank(character)) {
+    const code = peek(cursor);
+    if (code === -1) return false;
+    if (isBlank(code)) {
       cursor.at++;
-    } else if (character === ';') {
+    } else if (code === semicolonCode) {
       const lineEnd = cursor.text.indexOf('\n', cursor.at);
       cursor.at = lineEnd === -1 || lineEnd > cursor.end ? cursor.end : lineEnd;
-    } else if (character === '#' && cursor.text[cursor.at + 1] === '_' && cursor.at + 1 < cursor.end) {
+    } else if (code === hashCode && cursor.text[cursor.at + 1] === '_' && cursor.at + 1 < cursor.end) {
       cursor.at += 2;
       readNext(cursor, 'the form that #_ passes over');
     } else {
@@ -55,8 +84,9 @@ function skipBlanks(cursor: Cursor): boolean {
   }
 }
 
-function isBlank(character: string): boolean {
-  return character === ',' || /\s/.test(character);
+function isBlank(code: number): boolean {
+  if (code > 0x7f) return /\s/.test(String.fromCharCode(code));
+  return code === 0x20 || code === 0x2c || (code >= 0x09 && code <= 0x0d);
 }
 
 function readNext(cursor: Cursor, expected: string): Form {
@@ -74,7 +104,7 @@ function readFormHere(cursor: Cursor): Form {
     case '(':
       return { type: 'list', items: readItems(cursor, ')'), at };
     case '[':
-      return { type: 'vector', items: readItems(cursor, ']'), at };
+      return listAt(cursor, readVector);
     case '{':
       return readMap(cursor, at);
     case '"':
@@ -97,25 +127,25 @@ function readFormHere(cursor: Cursor): Form {
   }
 }
 
+function readVector(cursor: Cursor): readonly Form[] {
+  return readItems(cursor, ']');
+}
+
 /** The items between the bracket at the cursor and `close`. */
 function readItems(cursor: Cursor, close: string): readonly Form[] {
-  const start = cursor.at++;
-  const items: Form[] = [];
-  for (;;) {
-    if (!skipBlanks(cursor)) {
-      refuse(
-        cursor,
-        start,
-        `a closing ${close}`,
-        'The bracket that opens here is never closed; was the file cut off?',
-      );
-    }
-    if (cursor.text[cursor.at] === close) {
-      cursor.at++;
-      return items;
-    }
-    items.push(readForm(cursor));
-  }
+  const { items } = cursor;
+  const from = items.length;
+  for (const start = cursor.at++; !closes(cursor, start, close); ) items.push(readForm(cursor));
+  return items.splice(from);
+}
+
+/** Moves to the next item of the list that opens at `start`. At the end of the list, it moves past `close` and returns true. */
+function closes(cursor: Cursor, start: number, close: string): boolean {
+  if (!skipBlanks(cursor))
+    refuse(cursor, start, `a closing ${close}`, 'The bracket that opens here is never closed; was the file cut off?');
+  if (peek(cursor) !== close.charCodeAt(0)) return false;
+  cursor.at++;
+  return true;
 }
 
 function readMap(cursor: Cursor, at: number): Form {
@@ -183,7 +213,7 @@ function readCharacter(cursor: Cursor): Form {
   const first = cursor.at < cursor.end ? (cursor.text[cursor.at] as string) : '';
   if (first === '') return refuse(cursor, at, 'a character', 'A backslash ends the file; was it cut off?');
   cursor.at++;
-  const rest = isBlank(first) ? '' : takeWord(cursor);
+  const rest = isBlank(first.charCodeAt(0)) ? '' : takeWord(cursor);
   if (rest === '') return { type: 'character', value: first, at };
   const named = namedCharacters.get(first + rest);
   if (named !== undefined) return { type: 'character', value: named, at };
@@ -215,20 +245,11 @@ function endsWord(code: number): boolean {
 
 function readWord(cursor: Cursor): Form {
   const at = cursor.at;
+  if (peek(cursor) === colonCode) return readKeyword(cursor);
   const word = takeWord(cursor);
+  if (isPlainNumber(cursor.text, at, cursor.at)) return { type: 'number', text: word, at };
   if (word === 'nil') return { type: 'nil', at };
   if (word === 'true' || word === 'false') return { type: 'boolean', value: word === 'true', at };
-  if (word.startsWith(':')) {
-    if (word.length === 1) {
-      return refuse(
-        cursor,
-        at,
-        'a keyword',
-        'A colon has no name after it; is this JSON? Then say --format json.',
-      );
-    }
-    return { type: 'keyword', name: word.slice(1), at };
-  }
   if (!/^[+-]?\d/.test(word)) {
     if (word !== '') return { type: 'symbol', name: word, at };
     return refuse(
@@ -241,6 +262,13 @@ function readWord(cursor: Cursor): Form {
   const text = canonicalNumber(word);
   if (text !== undefined) return { type: 'number', text, at };
   return refuse(cursor, at, 'a number', 'Numbers are 12, -3, 12N, 0.5, 1.5e3, 2M or 1/3.');
+}
+
+function readKeyword(cursor: Cursor): Form {
+  const at = cursor.at++;
+  const name = takeWord(cursor);
+  if (name !== '') return { type: 'keyword', name, at };
+  return refuse(cursor, at, 'a keyword', 'A colon has no name after it; is this JSON? Then say --format json.');
 }
 
 function canonicalNumber(word: string): string | undefined {

@@ -21,6 +21,8 @@ export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
 export interface HistoryEvent {
   readonly at: number;
+  /** Jepsen's number of the event. */
+  readonly index: number | undefined;
   /** The number or the name of the process. Empty if the event has none. */
   readonly process: string;
   readonly type: EventType;
@@ -38,8 +40,12 @@ export function eventType(name: string | undefined): EventType | undefined {
   return eventTypes.find((type) => type === name);
 }
 
-/** Converts a map from a history file into an event. @throws UnreadableHistory */
-export function eventOf(text: string, form: Form): HistoryEvent {
+/**
+ * Converts a map from a history file into an event. @throws UnreadableHistory
+ *
+ * @param names the names of processes and operations so far. Events share them, which saves memory and the time to hash them.
+ */
+export function eventOf(text: string, form: Form, names: Map<string, string>): HistoryEvent {
   const type = fieldOf(form, 'type');
   const process = fieldOf(form, 'process');
   const name = fieldOf(form, 'f');
@@ -52,12 +58,14 @@ export function eventOf(text: string, form: Form): HistoryEvent {
     });
   }
   const error = fieldOf(form, 'error');
+  const index = fieldOf(form, 'index');
   const operation = name === undefined || name.type === 'nil' ? '' : (wordOf(name) ?? showForm(name));
   return {
     at: form.at,
-    process: process === undefined || process.type === 'nil' ? '' : (nameOf(process) ?? showForm(process)),
+    index: index === undefined ? undefined : integerOf(index),
+    process: process === undefined || process.type === 'nil' ? '' : shared(names, nameOf(process) ?? showForm(process)),
     type: known,
-    name: operation,
+    name: shared(names, operation),
     key: fieldOf(form, 'key'),
     value: fieldOf(form, 'value'),
     error: error === undefined || untagged(error).type === 'nil' ? undefined : error,
@@ -65,18 +73,16 @@ export function eventOf(text: string, form: Form): HistoryEvent {
   };
 }
 
+function shared(names: Map<string, string>, name: string): string {
+  const known = names.get(name);
+  if (known === undefined) names.set(name, name);
+  return known ?? name;
+}
+
 /** Jepsen numbers its events. If all events have an index, that decides their order, even if the lines were reordered. */
-export function inOrderOfIndex(entries: readonly Form[]): readonly Form[] {
-  const places = entries.map((entry) => {
-    const index = fieldOf(entry, 'index');
-    return index === undefined ? undefined : integerOf(index);
-  });
-  if (places.includes(undefined)) return entries;
-  const placeOfEntry = (place: number): number => places[place] ?? 0;
-  return entries
-    .map((entry, place) => ({ entry, place }))
-    .sort((a, b) => placeOfEntry(a.place) - placeOfEntry(b.place) || a.place - b.place)
-    .map(({ entry }) => entry);
+export function inOrderOfIndex(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+  if (events.some(({ index }) => index === undefined)) return events;
+  return events.toSorted((a, b) => (a.index as number) - (b.index as number));
 }
 
 /** What a reader has skipped, because it is no event. */
@@ -121,12 +127,19 @@ function sortEvents(all: readonly HistoryEvent[]): {
   readonly ofOthers: readonly HistoryEvent[];
   readonly names: ReadonlySet<string>;
 } {
-  const acting = all.filter(({ process, type }) => process !== NEMESIS && type !== 'info');
-  const names = new Set(acting.map(({ name }) => name));
-  const clients = new Set(acting.map(({ process }) => process));
+  const names = new Set<string>();
+  const clients = new Set<string>();
+  for (const { process, type, name } of all) {
+    if (process !== NEMESIS && type !== 'info') {
+      names.add(name);
+      clients.add(process);
+    }
+  }
   const isOfClient = ({ process, name }: HistoryEvent): boolean =>
     clients.has(process) || (process !== NEMESIS && names.has(name));
-  return { ofClients: all.filter(isOfClient), ofOthers: all.filter((event) => !isOfClient(event)), names };
+  const [ofClients, ofOthers]: [HistoryEvent[], HistoryEvent[]] = [[], []];
+  for (const event of all) (isOfClient(event) ? ofClients : ofOthers).push(event);
+  return { ofClients, ofOthers, names };
 }
 
 interface Paired extends Pick<Recording, 'operations' | 'ignored' | 'lacksTimes'> {
@@ -141,13 +154,16 @@ function withTimes(text: string, events: readonly HistoryEvent[]): Paired {
   const crashed = new Set<string>();
   const restless = new Set<string>();
   const unpaired: HistoryEvent[] = [];
+  const clients = new Map<string, string>();
   events.forEach((event, time) => {
     const { process } = event;
     if (event.type === 'invoke') {
       if (process === '' && open.has(process)) refuseNameless(text, event, (open.get(process) as Open).event);
       if (open.has(process) || crashed.has(process)) restless.add(process);
-      open.set(process, { event, time, index: operations.length });
-      operations.push(recorded(event, time, { type: 'unknown' }));
+      if (!clients.has(process)) clients.set(process, process === '' ? 'the only process' : `process ${process}`);
+      const client = clients.get(process) as string;
+      open.set(process, { event, client, time, index: operations.length });
+      operations.push(recorded(event, client, time, { type: 'unknown' }));
     } else {
       const begun = open.get(process);
       if (begun === undefined) {
@@ -159,7 +175,7 @@ function withTimes(text: string, events: readonly HistoryEvent[]): Paired {
       open.delete(process);
       // If only the completion names the operation, that name is used.
       const invocation = begun.event.name === '' ? { ...begun.event, name: event.name } : begun.event;
-      operations[begun.index] = recorded(invocation, begun.time, outcomeOf(event, time));
+      operations[begun.index] = recorded(invocation, begun.client, begun.time, outcomeOf(event, time));
       if (event.type === 'info') crashed.add(process);
     }
   });
@@ -187,22 +203,19 @@ function isWithoutInvocations(events: readonly HistoryEvent[]): boolean {
 
 /** Treats all transactions as concurrent, each in a session of its own. */
 function withoutTimes(events: readonly HistoryEvent[]): Paired {
-  const operations = events.map((event, place) => ({
-    ...recorded(event, 0, outcomeOf(event, events.length)),
-    client: `of event ${place + 1}`,
-  }));
+  const operations = events.map((event, place) => recorded(event, `of event ${place + 1}`, 0, outcomeOf(event, events.length)));
   return { operations, ignored: 0, lacksTimes: true, findings: [] };
 }
 
 interface Open {
   readonly event: HistoryEvent;
+  readonly client: string;
   readonly time: number;
   readonly index: number;
 }
 
-function recorded(invocation: HistoryEvent, time: number, outcome: Outcome): RecordedOperation {
-  const { at, name, key, value = nilAt(at), process } = invocation;
-  const client = process === '' ? 'the only process' : `process ${process}`;
+function recorded(invocation: HistoryEvent, client: string, time: number, outcome: Outcome): RecordedOperation {
+  const { at, name, key, value = nilAt(at) } = invocation;
   return { at, client, name, key, input: value, invokedAt: time, outcome };
 }
 
@@ -213,7 +226,7 @@ function nilAt(at: number): Form {
 function outcomeOf({ at, type, value, error }: HistoryEvent, time: number): Outcome {
   const output = value ?? nilAt(at);
   if (type === 'ok')
-    return { type: 'answered', at: time, output, ...(value === undefined ? { isSilent: true } : {}) };
+    return value === undefined ? { type: 'answered', at: time, output, isSilent: true } : { type: 'answered', at: time, output };
   return type === 'fail' ? { type: 'failed', at: time, output, error } : { type: 'unknown' };
 }
 
@@ -234,11 +247,10 @@ function refuseOrphan(text: string, event: HistoryEvent, process: string): never
 }
 
 function refuseMismatch(text: string, begun: HistoryEvent, event: HistoryEvent): void {
-  const { line } = placeOf(text, begun.at);
   if (begun.name !== event.name && begun.name !== '' && event.name !== '') {
     refuseAt(text, event.at, {
       saw: `:${event.type} :${event.name} of process ${event.process}`,
-      expected: `the completion of its :${begun.name} from line ${line}`,
+      expected: `the completion of its :${begun.name} from line ${placeOf(text, begun.at).line}`,
       advice: 'A process does one thing at a time; are the lines of two runs mixed?',
     });
   }
@@ -246,7 +258,7 @@ function refuseMismatch(text: string, begun: HistoryEvent, event: HistoryEvent):
     return;
   refuseAt(text, event.at, {
     saw: `a completion with the key ${showForm(event.key)}`,
-    expected: `the key ${showForm(begun.key)} of its invocation in line ${line}`,
+    expected: `the key ${showForm(begun.key)} of its invocation in line ${placeOf(text, begun.at).line}`,
     advice: 'The client, or what recorded it, mixed up two operations.',
   });
 }

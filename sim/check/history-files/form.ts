@@ -30,9 +30,13 @@ export type Form = Placed &
 export function fieldOf(form: Form, name: string): Form | undefined {
   const map = untagged(form);
   if (map.type !== 'map') return undefined;
-  for (const [key, value] of map.entries) if (nameOf(key) === name) return value;
-  for (const [key, value] of map.entries) if (wordOf(key) === name) return value;
-  return undefined;
+  let inOtherCase: Form | undefined;
+  for (const entry of map.entries) {
+    const written = nameOf(entry[0]);
+    if (written === name) return entry[1];
+    if (written?.length === name.length && written.toLowerCase() === name) inOtherCase ??= entry[1];
+  }
+  return inOtherCase;
 }
 
 /** The text of a keyword, a symbol or a string in lower case, for matching standard names such as `:ok` or `:read`. */

@@ -2,7 +2,8 @@
  * A reader of JSON (RFC 8259) and JSON Lines that keeps the position of every value, so that an error in a history can name its
  * line. `JSON.parse` does not give positions.
  */
-import { cursorAt, deeper, readQuoted, refuse, type Cursor } from './cursor.js';
+import { deeper, isPlainNumber, peek, readQuoted, refuse, type Cursor } from './cursor.js';
+import { listAt } from './deferred.js';
 import type { Form } from './form.js';
 
 const escapes = {
@@ -16,12 +17,18 @@ const escapes = {
   t: '\t',
 } as const;
 
-/** Reads all values of the text. Only whitespace may separate them. @throws UnreadableHistory */
-export function readJson(text: string): readonly Form[] {
-  const cursor = cursorAt(text);
-  const forms: Form[] = [];
-  while (skipBlanks(cursor) !== '') forms.push(deeper(cursor, readValue));
-  return forms;
+/**
+ * Passes each entry of a history to `take`: the elements of the text's only array, or else its top-level values. Only whitespace
+ * may separate those. @throws UnreadableHistory
+ */
+export function readJsonEntries(cursor: Cursor, take: (entry: Form) => void): void {
+  if (skipBlanks(cursor) === '[') {
+    takeElements(cursor, take);
+    if (skipBlanks(cursor) === '') return;
+    // An array that is followed by more values is an entry itself, which `take` refuses.
+    cursor.at = 0;
+  }
+  while (skipBlanks(cursor) !== '') take(deeper(cursor, readValue));
 }
 
 /** Skips whitespace and returns the next character, or the empty string at the end. */
@@ -40,7 +47,7 @@ function readValue(cursor: Cursor): Form {
     case '{':
       return { type: 'map', entries: readMembers(cursor), at };
     case '[':
-      return { type: 'vector', items: readElements(cursor), at };
+      return listAt(cursor, readElements);
     case '"':
       return { type: 'text', value: readQuoted(cursor, escapes), at };
     default:
@@ -50,8 +57,9 @@ function readValue(cursor: Cursor): Form {
 
 function readWord(cursor: Cursor): Form {
   const at = cursor.at;
-  while (cursor.at < cursor.end && /[-+.\w]/.test(cursor.text[cursor.at] as string)) cursor.at++;
+  while (isInWord(peek(cursor))) cursor.at++;
   const word = cursor.text.slice(at, cursor.at);
+  if (isPlainNumber(cursor.text, at, cursor.at)) return { type: 'number', text: word, at };
   if (word === 'null') return { type: 'nil', at };
   if (word === 'true' || word === 'false') return { type: 'boolean', value: word === 'true', at };
   if (/^-?(0|[1-9]\d*)$/.test(word)) return { type: 'number', text: BigInt(word).toString(), at };
@@ -65,17 +73,27 @@ function readWord(cursor: Cursor): Form {
   );
 }
 
+const IN_WORD = Array.from({ length: 0x80 }, (_, code) => /[-+.\w]/.test(String.fromCharCode(code)));
+
+function isInWord(code: number): boolean {
+  return code >= 0 && IN_WORD[code] === true;
+}
+
 function readElements(cursor: Cursor): readonly Form[] {
+  const { items } = cursor;
+  const from = items.length;
+  takeElements(cursor, (item) => void items.push(item));
+  return items.splice(from);
+}
+
+function takeElements(cursor: Cursor, take: (item: Form) => void): void {
   const start = cursor.at++;
-  const items: Form[] = [];
   if (skipBlanks(cursor) === ']') {
     cursor.at++;
-    return items;
+    return;
   }
-  for (;;) {
-    items.push(readNext(cursor, start));
-    if (closes(cursor, start, ']')) return items;
-  }
+  do take(readNext(cursor, start));
+  while (!closes(cursor, start, ']'));
 }
 
 function readMembers(cursor: Cursor): readonly (readonly [Form, Form])[] {

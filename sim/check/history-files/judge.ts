@@ -21,7 +21,7 @@ import { explainCounterexample } from '../linearizability/report.js';
 import { drawCounterexample } from '../linearizability/svg.js';
 import { textModelFor } from '../linearizability/text-model.js';
 import { gapsInOperations } from './evidence.js';
-import { guessFormat, readHistory, type HistoryFormat } from './read.js';
+import { guessFormat, readRecording, type HistoryFormat } from './read.js';
 import type { Recording } from './recording.js';
 import {
   beginningWith,
@@ -100,8 +100,8 @@ const CAS_REGISTER: typeof casRegisterModel = { ...casRegisterModel, ...AS_WRITT
  */
 export function judgeHistory(text: string, options: JudgeOptions): Judgement {
   const format = options.format === 'auto' ? guessFormat(text) : options.format;
-  const recording = readHistory(text, format);
   const { model, initial } = options;
+  const recording = readRecording(text, format, { defersLists: model === 'list-append' || model === 'rw-register' });
   switch (model) {
     case 'register': {
       const specification = initial === undefined ? REGISTER : beginningWith(REGISTER, initial);
@@ -141,7 +141,7 @@ function judged<S extends NonNullable<unknown>, I extends { readonly type: strin
 ): Judgement {
   const limits: CheckOptions = maxSteps === undefined ? {} : { maxSteps };
   const checked = checkLinearizable(specification, operations, limits);
-  const types = operations.flatMap(({ input, answeredAt }) => (answeredAt === undefined ? [] : [input.type]));
+  const types = operations.filter(({ answeredAt }) => answeredAt !== undefined).map(({ input }) => input.type);
   const answered = types.length;
   const conclusion = conclude(checked.verdict, accept, [
     ...findings,

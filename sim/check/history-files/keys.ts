@@ -3,7 +3,7 @@
  * independent tests print their tuples in the second form, with or without a tag.
  */
 import { fieldOf, itemsOf, showForm, untagged, type Form } from './form.js';
-import type { RecordedOperation, Recording } from './recording.js';
+import type { Outcome, RecordedOperation, Recording } from './recording.js';
 import { placeOf, refuseAt } from './unreadable.js';
 
 /** The key that all operations get if the history names no keys. */
@@ -19,38 +19,45 @@ export interface KeyedOperation extends RecordedOperation {
  *
  * @throws UnreadableHistory when some operations have a key and others have none.
  */
-export function withKeys(
+export function* withKeys(
   { text, operations }: Recording,
   isPair: (operation: RecordedOperation) => boolean,
-): readonly KeyedOperation[] {
-  const keyed: KeyedOperation[] = [];
-  let without: RecordedOperation | undefined;
+): Generator<KeyedOperation> {
+  const keyOf = (operation: RecordedOperation): Form | undefined =>
+    operation.key ?? tupleOf(operation.input, isPair(operation))?.[0];
+  const [first] = operations;
+  if (first === undefined) return;
+  const hasKeys = keyOf(first) !== undefined;
+  const odd = operations.find((operation) => (keyOf(operation) !== undefined) !== hasKeys);
+  if (odd !== undefined) refuseMixed(text, first, odd, keyOf(odd));
   for (const operation of operations) {
-    const own = operation.key ?? tupleOf(operation.input, isPair(operation))?.[0];
-    if (own === undefined) {
-      without ??= operation;
-      keyed.push({ ...operation, keyName: onlyKey });
-    } else {
-      keyed.push(
-        operation.key === undefined ? unwrapped(operation, own) : { ...operation, keyName: keyText(own) },
-      );
-    }
-    const other = keyed[0];
-    if (other !== undefined && without !== undefined && own !== undefined) {
-      refuseAt(text, operation.at, {
-        saw: `an operation on the key ${showForm(own)}`,
-        expected: `none with a key, as the operation in line ${placeOf(text, without.at).line} has none`,
-        advice: 'Either every operation names its key or none does.',
-      });
-    } else if (without === operation && other !== undefined && other.at !== operation.at) {
-      refuseAt(text, operation.at, {
-        saw: 'an operation without a key',
-        expected: `a key, as the operation in line ${placeOf(text, other.at).line} has one`,
-        advice: 'Either every operation names its key or none does.',
-      });
-    }
+    const key = keyOf(operation);
+    if (key === undefined) yield keyed(operation, onlyKey);
+    else yield operation.key === undefined ? unwrapped(operation, key) : keyed(operation, keyText(key));
   }
-  return keyed;
+}
+
+function refuseMixed(text: string, first: RecordedOperation, odd: RecordedOperation, key: Form | undefined): never {
+  const { line } = placeOf(text, first.at);
+  return refuseAt(text, odd.at, {
+    saw: key === undefined ? 'an operation without a key' : `an operation on the key ${showForm(key)}`,
+    expected:
+      key === undefined
+        ? `a key, as the operation in line ${line} has one`
+        : `none with a key, as the operation in line ${line} has none`,
+    advice: 'Either every operation names its key or none does.',
+  });
+}
+
+/** It names each field, because V8 is slow with a spread that is followed by a new field. */
+function keyed(
+  operation: RecordedOperation,
+  keyName: string,
+  input: Form = operation.input,
+  outcome: Outcome = operation.outcome,
+): KeyedOperation {
+  const { at, client, name, key, invokedAt, isOwnForm = false } = operation;
+  return { at, client, name, key, keyName, input, invokedAt, outcome, isOwnForm };
 }
 
 /** A key that is a string is shown without quotes. */
@@ -64,12 +71,8 @@ function unwrapped(operation: RecordedOperation, key: Form): KeyedOperation {
     const tuple = tupleOf(form, false);
     return tuple !== undefined && showForm(tuple[0]) === showForm(key) ? tuple[1] : form;
   };
-  return {
-    ...operation,
-    keyName: keyText(key),
-    input: inner(operation.input),
-    outcome: outcome.type === 'unknown' ? outcome : { ...outcome, output: inner(outcome.output) },
-  };
+  const ended = outcome.type === 'unknown' ? outcome : { ...outcome, output: inner(outcome.output) };
+  return keyed(operation, keyText(key), inner(operation.input), ended);
 }
 
 /** Matches `[key value]`, or a tagged tuple with any value. With `ofPairs`, the value of an untagged tuple must be a pair. */
@@ -85,6 +88,6 @@ function tupleOf(form: Form, ofPairs: boolean): readonly [Form, Form] | undefine
 }
 
 export function pairOf(form: Form): readonly [Form, Form] | undefined {
-  const [first, second, ...more] = itemsOf(form) ?? [];
-  return first === undefined || second === undefined || more.length > 0 ? undefined : [first, second];
+  const items = itemsOf(form);
+  return items?.length === 2 ? (items as readonly [Form, Form]) : undefined;
 }

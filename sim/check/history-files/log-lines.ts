@@ -12,6 +12,7 @@ import { readEdnPart } from './edn.js';
 import { eventType, NEMESIS, pairEvents, type EventType, type HistoryEvent } from './events.js';
 import type { Form } from './form.js';
 import type { Recording } from './recording.js';
+import { NO_FIELDS } from './unknown-fields.js';
 import { refuseAt } from './unreadable.js';
 
 const eventPattern = /(?:^|[ \t])(?!:type\b)([^\s{]+)[ \t]+:(invoke|ok|fail|info)[ \t]+:([^\s,()[\]{}";]+)/di;
@@ -91,13 +92,14 @@ function eventInLine(text: string, start: number, end: number): HistoryEvent | u
   const [value, error] = isClient ? valuesAfter(text, start + match.index + match[0].length, end, type) : [];
   return {
     at,
+    index: undefined,
     process,
     type,
     name: (match[3] as string).toLowerCase(),
     key: undefined,
     value,
     error,
-    unknownFields: [],
+    unknownFields: NO_FIELDS,
   };
 }
 

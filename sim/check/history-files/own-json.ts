@@ -5,22 +5,32 @@
 import { textsOf } from '../note.js';
 import { droppedAt } from './dropped.js';
 import { fieldOf, integerOf, nameOf, showForm, wordOf, type Form } from './form.js';
-import type { Outcome, RecordedOperation, Recording } from './recording.js';
-import { findingsOnFields, unknownInOperation } from './unknown-fields.js';
+import type { EntryReader, Outcome, RecordedOperation } from './recording.js';
+import { findingsOnFields, unknownInOperation, type UnknownField } from './unknown-fields.js';
 import { refuseAt } from './unreadable.js';
 
-/** @throws UnreadableHistory */
-export function readOperations(text: string, entries: readonly Form[]): Recording {
-  const operations = entries.map((entry) => operationOf(text, entry));
-  const findings = [
-    ...findingsOnFields(text, entries.flatMap(unknownInOperation)),
-    ...droppedAt(
-      text,
-      entries.filter(hasUntimedAnswer).map(({ at }) => at),
-      'It has an "output", but without "end" it got no answer. Add "end", or "outcome": "unknown".',
-    ),
-  ];
-  return { text, operations, ignored: 0, findings, notes: textsOf(findings) };
+export function operationsReader(text: string): EntryReader {
+  const operations: RecordedOperation[] = [];
+  const unknownFields: UnknownField[] = [];
+  const untimed: number[] = [];
+  return {
+    add(entry) {
+      operations.push(operationOf(text, entry));
+      for (const field of unknownInOperation(entry)) unknownFields.push(field);
+      if (hasUntimedAnswer(entry)) untimed.push(entry.at);
+    },
+    finish() {
+      const findings = [
+        ...findingsOnFields(text, unknownFields),
+        ...droppedAt(
+          text,
+          untimed,
+          'It has an "output", but without "end" it got no answer. Add "end", or "outcome": "unknown".',
+        ),
+      ];
+      return { text, operations, ignored: 0, findings, notes: textsOf(findings) };
+    },
+  };
 }
 
 function hasUntimedAnswer(form: Form): boolean {

@@ -1,11 +1,12 @@
 /** Parses a history file in any format into a `Recording`, and guesses the format. */
-import { readEdn } from './edn.js';
-import { eventOf, inOrderOfIndex, pairEvents } from './events.js';
-import { fieldOf, itemsOf, showForm, untagged, type Form } from './form.js';
-import { readJson } from './json.js';
+import { cursorAt, type Cursor } from './cursor.js';
+import { readEdnEntries } from './edn.js';
+import { eventOf, inOrderOfIndex, pairEvents, type HistoryEvent } from './events.js';
+import { fieldOf, showForm, untagged, type Form } from './form.js';
+import { readJsonEntries } from './json.js';
 import { readLogLines } from './log-lines.js';
-import { readOperations } from './own-json.js';
-import type { Recording } from './recording.js';
+import { operationsReader } from './own-json.js';
+import type { EntryReader, Recording } from './recording.js';
 import { refuseAt } from './unreadable.js';
 
 /** The formats of a history file. */
@@ -17,9 +18,14 @@ export type HistoryFormat = 'edn' | 'json' | 'log';
  * @throws UnreadableHistory, and nothing else for any text.
  */
 export function readHistory(written: string, format: HistoryFormat): Recording {
+  return readRecording(written, format, { defersLists: false });
+}
+
+/** As `readHistory`. With `defersLists`, the use of a list may throw too. */
+export function readRecording(written: string, format: HistoryFormat, { defersLists }: Pick<Cursor, 'defersLists'>): Recording {
   // A line, and with it a comment, may end with a carriage return alone.
   const text = written.replace(/\r(?!\n)/g, '\n');
-  const recording = readIn(format, text);
+  const recording = readIn(format, cursorAt(text, 0, text.length, defersLists));
   if (text.includes(LOST_BYTE)) refuseLostBytes(recording);
   return recording;
 }
@@ -40,14 +46,14 @@ function refuseLostBytes({ text, operations }: Recording): void {
   }
 }
 
-function readIn(format: HistoryFormat, text: string): Recording {
+function readIn(format: HistoryFormat, cursor: Cursor): Recording {
   switch (format) {
     case 'log':
-      return readLogLines(text);
+      return readLogLines(cursor.text);
     case 'edn':
-      return recordingOf(text, readEdn(text));
+      return recordingOf(cursor, readEdnEntries);
     case 'json':
-      return recordingOf(text, readJson(text));
+      return recordingOf(cursor, readJsonEntries);
   }
 }
 
@@ -74,33 +80,40 @@ export function guessFormat(text: string): HistoryFormat {
   return 'log';
 }
 
-/** Converts the parsed values of a file into a recording. The file has either one list of entries, or the entries one after another. */
-function recordingOf(text: string, forms: readonly Form[]): Recording {
-  const [only] = forms;
-  const list = forms.length === 1 && only !== undefined ? itemsOf(untagged(only)) : undefined;
-  const entries = list ?? forms;
-  const stray = entries.find((form) => untagged(form).type !== 'map');
-  if (stray !== undefined) {
-    refuseAt(text, stray.at, {
-      saw: `${stray.type === 'text' ? 'a text' : showForm(stray).slice(0, 40)} among the entries`,
-      expected: 'a map for each event or operation',
-      advice: 'A history is one map a line, or one list of maps; is it a log? Then say --format log.',
-    });
-  }
-  const [first] = entries;
-  if (first === undefined) {
-    return refuseAt(text, 0, {
-      saw: 'a history without any entry',
-      expected: 'at least one event or operation',
-      advice: 'Is it the right file?',
-    });
-  }
-  if (fieldOf(first, 'type') !== undefined || fieldOf(first, 'process') !== undefined) {
-    return pairEvents(
-      text,
-      inOrderOfIndex(entries).map((entry) => eventOf(text, entry)),
-      { otherLines: 0, findings: [] },
-    );
-  }
-  return readOperations(text, entries);
+/** Converts each entry as soon as it is parsed, so that only its values stay in memory. The first entry tells what all of them are. */
+function recordingOf(cursor: Cursor, readEntries: typeof readEdnEntries): Recording {
+  const { text } = cursor;
+  let reader: EntryReader | undefined;
+  readEntries(cursor, (entry) => {
+    if (untagged(entry).type !== 'map') refuseStray(text, entry);
+    reader ??= isEvent(entry) ? eventsReader(text) : operationsReader(text);
+    reader.add(entry);
+  });
+  if (reader !== undefined) return reader.finish();
+  return refuseAt(text, 0, {
+    saw: 'a history without any entry',
+    expected: 'at least one event or operation',
+    advice: 'Is it the right file?',
+  });
+}
+
+function isEvent(entry: Form): boolean {
+  return fieldOf(entry, 'type') !== undefined || fieldOf(entry, 'process') !== undefined;
+}
+
+function eventsReader(text: string): EntryReader {
+  const events: HistoryEvent[] = [];
+  const names = new Map<string, string>();
+  return {
+    add: (entry) => void events.push(eventOf(text, entry, names)),
+    finish: () => pairEvents(text, inOrderOfIndex(events), { otherLines: 0, findings: [] }),
+  };
+}
+
+function refuseStray(text: string, stray: Form): never {
+  return refuseAt(text, stray.at, {
+    saw: `${stray.type === 'text' ? 'a text' : showForm(stray).slice(0, 40)} among the entries`,
+    expected: 'a map for each event or operation',
+    advice: 'A history is one map a line, or one list of maps; is it a log? Then say --format log.',
+  });
 }

@@ -46,3 +46,9 @@ export interface Recording {
   /** The history has only completions, so all operations count as concurrent. @internal */
   readonly lacksTimes?: true;
 }
+
+/** Builds a recording from the maps of a file. Both functions throw `UnreadableHistory`. @internal */
+export interface EntryReader {
+  add(entry: Form): void;
+  finish(): Recording;
+}

@@ -56,8 +56,8 @@ function formsOf(text: string, operation: RecordedOperation): readonly Form[] {
         'The models list-append and rw-register are about transactions; for single operations choose another.',
     });
   }
-  const asked = partsOf(input);
-  if (asked === undefined || asked === forms) return forms;
+  const asked = seen === input ? undefined : partsOf(input);
+  if (asked === undefined) return forms;
   if (asked.length !== forms.length) {
     return refuseAt(text, seen.at, {
       saw: `a completion with ${forms.length} operations`,
@@ -100,9 +100,10 @@ function kindOf(form: Form | undefined): string | undefined {
 }
 
 function microOperation(text: string, form: Form, model: HistoryModel, isCommitted: boolean): MicroOperation {
-  const [what, key, value, ...more] = itemsOf(form) ?? [];
+  const parts = itemsOf(form) ?? [];
+  const [what, key, value] = parts;
   const name = what === undefined ? undefined : wordOf(what);
-  if (key === undefined || more.length > 0) return refuseMicro(text, form, model);
+  if (key === undefined || parts.length > 3) return refuseMicro(text, form, model);
   const isAbsent = value === undefined || value.type === 'nil';
   switch (name) {
     case 'append':
@@ -166,7 +167,8 @@ function refuseRepetition(
   at: number,
 ): void {
   if (micro.type !== 'append' && micro.type !== 'write') return;
-  const values = writtenAt.get(micro.key) ?? new Map<Element, number>();
+  let values = writtenAt.get(micro.key);
+  if (values === undefined) writtenAt.set(micro.key, (values = new Map<Element, number>()));
   const earlier = values.get(micro.value);
   if (earlier !== undefined) {
     refuseAt(text, at, {
@@ -176,5 +178,4 @@ function refuseRepetition(
     });
   }
   values.set(micro.value, at);
-  writtenAt.set(micro.key, values);
 }

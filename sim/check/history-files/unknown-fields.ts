@@ -24,6 +24,7 @@ const WITHOUT_VALUE: Readonly<Record<string, readonly string[]>> = {
   invoke: ['read', 'get'],
   ok: ['write', 'put', 'append'],
 };
+export const NO_FIELDS: readonly UnknownField[] = [];
 const MAX_NAMES = 5;
 const MAX_NAME_CHARS = 40;
 
@@ -38,9 +39,11 @@ export function unknownInOperation(form: Form): readonly UnknownField[] {
  * violation. A misspelt `:value` counts beside the right one too, because a client builds its completion from the invocation.
  */
 export function unknownInEvent(form: Form, type: string, operation: string): readonly UnknownField[] {
+  const names = namesBeyond(form, OF_EVENTS);
+  if (names.length === 0) return NO_FIELDS;
   const lacks = (field: string): boolean => fieldOf(form, field) === undefined;
   const needsValue = WITHOUT_VALUE[type]?.includes(operation) === false;
-  return namesBeyond(form, OF_EVENTS).flatMap((name) => {
+  return names.flatMap((name) => {
     const resembles = (field: string): boolean => isNearly(wordOf(name) ?? '', field);
     if (needsValue && (lacks('value') || resembles('value'))) return [{ name, meant: ['value'] }];
     const meant = ['value', 'key', 'index'].filter((field) => lacks(field) && resembles(field));
@@ -51,7 +54,7 @@ export function unknownInEvent(form: Form, type: string, operation: string): rea
 function namesBeyond(form: Form, known: readonly string[]): readonly Form[] {
   const map = untagged(form);
   if (map.type !== 'map') return [];
-  return map.entries.flatMap(([name]) => (known.includes(wordOf(name) ?? '') ? [] : [name]));
+  return map.entries.filter((entry) => !known.includes(wordOf(entry[0]) ?? '')).map(([name]) => name);
 }
 
 /** One finding for each name, at its first place. */

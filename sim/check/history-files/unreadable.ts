@@ -36,6 +36,7 @@ export function refuseAt(text: string, at: number, trouble: Trouble): never {
   throw new UnreadableHistory(line, column, trouble);
 }
 
+/** This reads the text up to `at`, so call it only for a message, and never for each operation. */
 export function placeOf(text: string, at: number): { readonly line: number; readonly column: number } {
   let line = 1;
   let lineStart = 0;

@@ -13,7 +13,7 @@
 import { isAtLeast, type IsolationLevel } from './anomaly.js';
 import { isPresent, nobody, writerOf, type Facts } from './facts.js';
 import { edgeType, type Graph } from './graph.js';
-import { at, byteAt, groupBy } from './ints.js';
+import { at, byteAt, groupBy, ints, push } from './ints.js';
 import { addOrder, orderKnownBy, type Observed } from './observed.js';
 
 /** The number of versions whose reachability is computed in one pass, one for each bit of an integer. */
@@ -74,7 +74,15 @@ export function addImpliedOrders(
   for (let pair = 0; pair < observed.before.length; pair++)
     known.add(nameOf(at(observed.before.items, pair), at(observed.after.items, pair)));
   const reads = groupBy(observed.readers, facts.history.length);
-  const own = versionsByWriter(facts, versions);
+  const writers = ints(versions.length + 1);
+  for (const version of versions) push(writers, writerOf(facts, version));
+  const writes = groupBy(writers, facts.history.length);
+  const written = writes.items.map((place) => versions[place] as number);
+  const seen = reads.items.map((read) => at(observed.seen.items, read));
+  const keyOf = (version: number): number => at(facts.keyOf.items, version);
+  const [writtenKeys, seenKeys] = [written.map(keyOf), seen.map(keyOf)];
+  /** By key: a mask with the bits that stand for its versions in this pass. */
+  const ofKey = new Int32Array(facts.keys.length);
   const run: Run = {
     graph,
     mask,
@@ -92,11 +100,8 @@ export function addImpliedOrders(
   };
   for (let first = 0; first < versions.length && run.steps < maxSteps; first += TOGETHER) {
     const followed = versions.slice(first, first + TOGETHER);
-    /** By key: a mask with the bits that stand for its versions in this pass. */
-    const ofKey = new Map<number, number>();
     followed.forEach((version, bit) => {
-      const key = at(facts.keyOf.items, version);
-      ofKey.set(key, (ofKey.get(key) ?? 0) | (1 << bit));
+      ofKey[keyOf(version)] = at(ofKey, keyOf(version)) | (1 << bit);
     });
     const notes = (bits: number, after: number): void => {
       for (let rest = bits; rest !== 0; rest &= rest - 1) {
@@ -108,23 +113,27 @@ export function addImpliedOrders(
       followed.map((version) => writerOf(facts, version)),
       (transaction, bits) => {
         let passing = bits;
-        for (const version of own.get(transaction) ?? []) {
-          const earlier = bits & (ofKey.get(at(facts.keyOf.items, version)) ?? 0);
-          if (by === 'writers') notes(earlier, version);
+        for (let place = at(writes.starts, transaction); place < at(writes.starts, transaction + 1); place++) {
+          const earlier = bits & at(ofKey, at(writtenKeys, place));
+          if (earlier === 0) continue;
+          if (by === 'writers') notes(earlier, at(written, place));
           // Stop propagating the key's earlier versions here. Later transactions are ordered after this writer's own version, and
           // so after those too.
           passing &= ~earlier;
         }
         if (by === 'writers') return passing;
         for (let place = at(reads.starts, transaction); place < at(reads.starts, transaction + 1); place++) {
-          const version = at(observed.seen.items, at(reads.items, place));
+          const earlier = bits & at(ofKey, at(seenKeys, place));
+          if (earlier === 0) continue;
+          const version = at(seen, place);
           // Skip a read that found the key absent: it already has an anti-dependency on every writer of the key.
           if (writerOf(facts, version) === nobody || facts.overwritten.items[version] === 1) continue;
-          notes(bits & (ofKey.get(at(facts.keyOf.items, version)) ?? 0), version);
+          notes(earlier, version);
         }
         return passing;
       },
     );
+    for (const version of followed) ofKey[keyOf(version)] = 0;
   }
   return { found, steps: run.steps };
 }
@@ -137,17 +146,6 @@ function competingVersions(facts: Facts): readonly number[] {
       ofKey[at(facts.keyOf.items, version)]?.push(version);
   }
   return ofKey.filter((versions) => versions.length > 1).flat();
-}
-
-function versionsByWriter(facts: Facts, versions: readonly number[]): ReadonlyMap<number, readonly number[]> {
-  const own = new Map<number, number[]>();
-  for (const version of versions) {
-    const writer = writerOf(facts, version);
-    const known = own.get(writer);
-    if (known === undefined) own.set(writer, [version]);
-    else known.push(version);
-  }
-  return own;
 }
 
 interface Run {

@@ -5,11 +5,14 @@
  * keys that are still undecided then get four times as much, and so on up to the limit, so that one hard key does not hide an
  * easy illegal one. Each round starts a key's search anew. With a factor of four that costs at most a third more, and only one
  * search is in memory at a time.
+ *
+ * A key that the model decides by itself needs no search, except for one round that may explain a violation.
  */
+import { assert } from '../../../core/machine/assert.js';
 import { counterexample, type Counterexample } from './counterexample.js';
 import { findHistoryNotes, findHistoryProblems, partitionByKey, type Operation } from './history.js';
 import type { Contradiction, Model } from './model.js';
-import { search } from './search.js';
+import { assertComplete, search } from './search.js';
 import { prepareSubhistory, type Subhistory } from './subhistory.js';
 
 /** The options of `checkLinearizable`. */
@@ -70,11 +73,7 @@ export function checkLinearizable<S extends NonNullable<unknown>, I, O>(
   const maxSteps = options.maxSteps ?? defaultMaxSteps;
   if (!(maxSteps >= 1)) throw new Error(`maxSteps is ${maxSteps}; a search needs a budget of at least 1.`);
   refuseMalformed(operations);
-  const tasks: readonly Task<I, O>[] = [...partitionByKey(operations)].map(([key, own]) => ({
-    history: prepareSubhistory(model, own),
-    contradiction: model.contradiction?.(own),
-    result: undecided(key, own),
-  }));
+  const tasks = [...partitionByKey(operations)].map(([key, own]) => taskOf(model, key, own));
   for (let budget = Math.min(firstRoundSteps, maxSteps); ; budget = Math.min(budget * 4, maxSteps)) {
     for (const task of tasks) {
       if (task.result.verdict === 'unknown') task.result = attempt(model, task, budget);
@@ -93,9 +92,45 @@ export function checkLinearizable<S extends NonNullable<unknown>, I, O>(
 }
 
 interface Task<I, O> {
-  readonly history: Subhistory<I, O>;
+  readonly operations: readonly Operation<I, O>[];
+  /** Prepared for the first round, and kept while the key is undecided. */
+  history: Subhistory<I, O> | undefined;
   readonly contradiction: Contradiction<I, O> | undefined;
+  /** The contradiction from `decide`. It explains the key only if the search does not get to its end. */
+  readonly refutation: Contradiction<I, O> | undefined;
   result: KeyResult<I, O>;
+}
+
+function taskOf<S extends NonNullable<unknown>, I, O>(
+  model: Model<S, I, O>,
+  key: string,
+  operations: readonly Operation<I, O>[],
+): Task<I, O> {
+  const { order, contradiction: refutation } = model.decide?.(operations) ?? {};
+  const result = undecided(key, operations);
+  if (order !== undefined) assertLegal(model, order, result.answered);
+  return {
+    operations,
+    history: undefined,
+    contradiction: model.contradiction?.(operations),
+    refutation,
+    result: order === undefined ? result : { ...result, verdict: 'valid', steps: order.length, order },
+  };
+}
+
+/** A pass never rests on `decide` alone. */
+function assertLegal<S extends NonNullable<unknown>, I, O>(
+  model: Model<S, I, O>,
+  order: readonly Operation<I, O>[],
+  answered: number,
+): void {
+  assertComplete(order, answered);
+  let state = model.initial;
+  for (const { id, input, output } of order) {
+    const next = model.step(state, input, output);
+    assert(next !== undefined, () => `the model refuses operation ${id} in the order that it has decided on`);
+    state = next;
+  }
 }
 
 /**
@@ -104,10 +139,13 @@ interface Task<I, O> {
  */
 function attempt<S extends NonNullable<unknown>, I, O>(
   model: Model<S, I, O>,
-  { history, contradiction, result }: Task<I, O>,
+  task: Task<I, O>,
   budget: number,
 ): KeyResult<I, O> {
+  const { operations, result, history = prepareSubhistory(model, operations) } = task;
   const { verdict: found, order, steps } = search(model, history, budget);
+  task.history = found === 'unknown' ? history : undefined;
+  const contradiction = task.contradiction ?? (found === 'invalid' ? undefined : task.refutation);
   if (found === 'valid' && contradiction !== undefined) {
     throw new Error(
       `Key ${result.key} has a legal order, and yet the model claims: ${contradiction.reason}. ` +

@@ -39,16 +39,14 @@ export function findHistoryProblems<I, O>(operations: readonly Operation<I, O>[]
   const problems: string[] = [];
   const seen = new Set<number>();
   for (const operation of operations) {
-    const name = `operation ${operation.id} of client ${operation.client}`;
+    const note = (problem: string): void => void problems.push(`operation ${operation.id} of client ${operation.client} ${problem}`);
     if (!Number.isSafeInteger(operation.id)) {
-      problems.push(`${name} has an id that is not an integer; number the operations 0, 1, 2 …`);
+      note('has an id that is not an integer; number the operations 0, 1, 2 …');
     } else if (seen.has(operation.id)) {
-      problems.push(
-        `${name} repeats an id; record a retry under its own id, or as the same operation with a later answer`,
-      );
+      note('repeats an id; record a retry under its own id, or as the same operation with a later answer');
     }
     seen.add(operation.id);
-    problems.push(...timeProblems(operation).map((problem) => `${name} ${problem}`));
+    timeProblems(operation).forEach(note);
   }
   return problems;
 }

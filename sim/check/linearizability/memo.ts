@@ -63,9 +63,9 @@ export function emptyMemo(): Memo {
   return {
     configurations: emptyWordTable(),
     usedSets: emptyWordTable(),
-    firstSet: new Int32Array(32),
-    latestSet: new Int32Array(32),
-    nextSet: new Int32Array(32),
+    firstSet: new Int32Array(8),
+    latestSet: new Int32Array(8),
+    nextSet: new Int32Array(8),
   };
 }
 

@@ -37,7 +37,14 @@ export interface Model<S extends NonNullable<unknown>, I, O> {
    * easier to understand than a failed search.
    */
   contradiction?(operations: readonly Operation<I, O>[]): Contradiction<I, O> | undefined;
+  /** Judges one key without a search, or returns undefined if it cannot. The checker verifies a returned order. @internal */
+  decide?(operations: readonly Operation<I, O>[]): Decision<I, O> | undefined;
 }
+
+/** A legal order of one key's operations, or the proof that there is none. @internal */
+export type Decision<I, O> =
+  | { readonly order: readonly Operation<I, O>[]; readonly contradiction?: undefined }
+  | { readonly order?: undefined; readonly contradiction: Contradiction<I, O> };
 
 /** Operations that no order can explain, and the reason. */
 export interface Contradiction<I, O> {

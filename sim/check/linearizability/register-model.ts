@@ -2,8 +2,9 @@
  * The classic registers of Jepsen's tests: read and write, and the same with compare-and-set. Never written reads as null.
  */
 import type { Operation } from './history.js';
-import type { Hint, Model } from './model.js';
+import type { Decision, Hint, Model } from './model.js';
 import { quote } from './picture.js';
+import { sortRegister } from './register-sort.js';
 
 /** The state of `registerModel`. */
 export interface RegisterState {
@@ -30,6 +31,7 @@ export const casRegisterModel: Model<RegisterState, CasRegisterInput, CasRegiste
   ...registerWords(quote),
   readOnly: (input, output) => input.type === 'read' || output?.type === 'failed',
   hints,
+  decide,
 };
 
 /** The specification of a register with reads and writes, for `checkLinearizable`. */
@@ -40,6 +42,7 @@ export const registerModel: Model<RegisterState, RegisterInput, RegisterOutput> 
   ...registerWords(quote),
   readOnly: (input) => input.type === 'read',
   hints,
+  decide,
 };
 
 type ShowValue = (value: string | null) => string;
@@ -84,6 +87,16 @@ function answer(state: RegisterState, input: CasRegisterInput): CasRegisterOutpu
     case 'compareAndSet':
       return { type: state.value === input.from ? 'swapped' : 'failed' };
   }
+}
+
+function decide<I extends CasRegisterInput, O extends CasRegisterOutput>(
+  this: Model<RegisterState, I, O>,
+  operations: readonly Operation<I, O>[],
+): Decision<I, O> | undefined {
+  // A copy of the model with another step is no register.
+  if (this.step !== step) return undefined;
+  const show: ShowValue = (value) => this.describeState({ value });
+  return sortRegister(operations, this.initial.value, show) as Decision<I, O> | undefined;
 }
 
 /** Unanswered writes of values that nobody read or compared with are interchangeable: each can only overwrite the previous value. */

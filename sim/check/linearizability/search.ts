@@ -199,7 +199,8 @@ function outcome<S extends NonNullable<unknown>, I, O>(
   return { verdict, order, steps: run.steps };
 }
 
-function assertComplete<I, O>(order: readonly Operation<I, O>[], answered: number): void {
+/** Asserts that the order respects real time, and has each of the answered operations once. */
+export function assertComplete<I, O>(order: readonly Operation<I, O>[], answered: number): void {
   let latest: Operation<I, O> | undefined;
   let placed = 0;
   for (const operation of order) {

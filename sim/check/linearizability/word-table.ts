@@ -16,12 +16,13 @@ export interface WordTable {
   count: number;
 }
 
+/** It begins small, because a history may have many short keys, and V8 is quick to make an array of at most 64 bytes. */
 export function emptyWordTable(): WordTable {
   return {
-    slots: new Int32Array(64),
-    hashes: new Int32Array(32),
-    starts: new Int32Array(33),
-    words: new Int32Array(128),
+    slots: new Int32Array(16),
+    hashes: new Int32Array(8),
+    starts: new Int32Array(9),
+    words: new Int32Array(16),
     count: 0,
   };
 }

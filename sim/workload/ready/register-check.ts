@@ -121,12 +121,9 @@ function search(calls: readonly RegisterCall[]): Found | 'unknown' {
     else legal = middle;
   }
   const wrong = answers[illegal] as RegisterCall;
-  const { lastPlaced = [], blocked = [] } = checked.counterexample ?? {};
-  const shown = new Set(
-    [...lastPlaced.slice(-4), ...blocked.filter(({ operation }) => operation.answeredAt !== undefined)].map(
-      ({ operation }) => operation.id,
-    ),
-  );
+  const { lastPlaced = [], blocked = [], contradiction } = checked.counterexample ?? {};
+  const deadEnd = [...lastPlaced.slice(-4), ...blocked.filter(({ operation }) => operation.answeredAt !== undefined)];
+  const shown = new Set((contradiction?.operations ?? deadEnd).map(({ operation }) => operation.id));
   return {
     property: PROPERTY,
     wrong,

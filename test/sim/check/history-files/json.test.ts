@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { cursorAt } from '../../../../sim/check/history-files/cursor.js';
 import type { Form } from '../../../../sim/check/history-files/form.js';
-import { readJson } from '../../../../sim/check/history-files/json.js';
+import { readJsonEntries } from '../../../../sim/check/history-files/json.js';
 import { UnreadableHistory } from '../../../../sim/check/history-files/unreadable.js';
 import { runs } from '../../../support/tiers.js';
 
@@ -9,7 +10,7 @@ describe('the reader of JSON', () => {
   it('reads what the engine reads, with the same result', () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.nat(3), (value, indent) => {
-        const forms = readJson(JSON.stringify(value, null, indent));
+        const forms = readJson(JSON.stringify([value], null, indent));
 
         expect(forms.map(plain)).toEqual([JSON.parse(JSON.stringify(value, numbersAsText))]);
       }),
@@ -38,6 +39,12 @@ describe('the reader of JSON', () => {
     expect(() => readJson(text)).toThrow(`expected ${expected}`);
   });
 });
+
+function readJson(text: string): readonly Form[] {
+  const forms: Form[] = [];
+  readJsonEntries(cursorAt(text), (form) => void forms.push(form));
+  return forms;
+}
 
 /** Numbers become texts on both sides: a form keeps a number's text, in one spelling. */
 function plain(form: Form): unknown {

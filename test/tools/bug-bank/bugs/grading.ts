@@ -81,8 +81,8 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
       'an operation passes although one of its fields was not read',
       edit(
         'sim/check/history-files/own-json.ts',
-        'entries.flatMap(unknownInOperation)',
-        'entries.slice(0, 0).flatMap(unknownInOperation)',
+        'of unknownInOperation(entry))',
+        'of unknownInOperation(entry).slice(0, 0))',
       ),
     ),
     bug(
