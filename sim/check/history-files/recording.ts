@@ -47,7 +47,7 @@ export interface Recording {
   readonly lacksTimes?: true;
 }
 
-/** Builds a recording from the maps of a file. Both functions throw `UnreadableHistory`. @internal */
+/** Builds a recording from the maps of a file. Both functions throw `UnreadableHistory`. */
 export interface EntryReader {
   add(entry: Form): void;
   finish(): Recording;

@@ -41,7 +41,7 @@ export interface Model<S extends NonNullable<unknown>, I, O> {
   decide?(operations: readonly Operation<I, O>[]): Decision<I, O> | undefined;
 }
 
-/** A legal order of one key's operations, or the proof that there is none. @internal */
+/** A legal order of one key's operations, or the proof that there is none. */
 export type Decision<I, O> =
   | { readonly order: readonly Operation<I, O>[]; readonly contradiction?: undefined }
   | { readonly order?: undefined; readonly contradiction: Contradiction<I, O> };

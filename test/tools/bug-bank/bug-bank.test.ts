@@ -15,6 +15,7 @@ import { GRADING } from './bugs/grading.js';
 import { SEARCH } from './bugs/search.js';
 import { GROUPS } from './bugs/groups.js';
 import { GUESSES } from './bugs/guesses.js';
+import { LARGE_INPUT } from './bugs/large-input.js';
 import { LASTING } from './bugs/lasting.js';
 import { MIGRATIONS } from './bugs/migrations.js';
 import { REPLICATED } from './bugs/replicated.js';
@@ -72,6 +73,7 @@ const ALL = [
     GROUPS,
     GUESSES,
     SEARCH,
+    LARGE_INPUT,
     LASTING,
     MACHINE_CHECKS,
     MEMBERS_BY_TEST,
