@@ -8,8 +8,9 @@ export interface Cursor {
   /** The exclusive limit for reading: the end of the text, or the end of one line. */
   readonly end: number;
   depth: number;
-  /** The items of the lists that are open, the innermost last. A list that grew by `push` would keep room for 17 items. */
+  /** The first `itemCount` are the items of the open lists, the innermost last. A list that grew by `push` would keep room for 17 items. */
   readonly items: Form[];
+  itemCount: number;
   /** Whether the lists in the fields of an entry are parsed only when they are used (`deferred.ts`). */
   readonly defersLists: boolean;
 }
@@ -18,7 +19,7 @@ export interface Cursor {
 export const maxDepth = 200;
 
 export function cursorAt(text: string, at = 0, end = text.length, defersLists = false): Cursor {
-  return { text, at, end, depth: 0, items: [], defersLists };
+  return { text, at, end, depth: 0, items: [], itemCount: 0, defersLists };
 }
 
 /** The code of the next character, or -1 at the end. */
@@ -45,6 +46,18 @@ export function deeper<T>(cursor: Cursor, read: (cursor: Cursor) => T): T {
   const value = read(cursor);
   cursor.depth--;
   return value;
+}
+
+export function addItem(cursor: Cursor, item: Form): void {
+  cursor.items[cursor.itemCount++] = item;
+}
+
+/** Takes the items that were added since `itemCount` was `from`. */
+export function closeList(cursor: Cursor, from: number): readonly Form[] {
+  const list = new Array<Form>(cursor.itemCount - from);
+  for (let place = 0; place < list.length; place++) list[place] = cursor.items[from + place] as Form;
+  cursor.itemCount = from;
+  return list;
 }
 
 /** Whether the text between the offsets is a whole number in its canonical spelling, and not negative. Most numbers of a history are. */

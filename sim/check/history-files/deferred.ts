@@ -29,7 +29,7 @@ class DeferredList {
 }
 
 /** The depth of a value in the map of an entry. */
-const FIELD_DEPTH = 2;
+export const FIELD_DEPTH = 2;
 
 /** Reads the list in square brackets at the cursor, or only moves past it if the cursor defers it. */
 export function listAt(cursor: Cursor, read: ReadItems): Form {
@@ -41,7 +41,9 @@ export function listAt(cursor: Cursor, read: ReadItems): Form {
 }
 
 /** ASCII without the characters that could hide a bracket or a quote: those of escapes, comments, tags and other collections. */
-const IS_PLAIN = Uint8Array.from({ length: 0x80 }, (_, code) => (/[\\;#(){}]/.test(String.fromCharCode(code)) ? 0 : 1));
+const IS_PLAIN = Uint8Array.from({ length: 0x80 }, (_, code) =>
+  /[\\;#(){}]/.test(String.fromCharCode(code)) ? 0 : 1,
+);
 
 /** The offset after the closing bracket. Undefined if only a parser can find it. */
 function endOfPlainList({ text, at: start, end }: Cursor): number | undefined {

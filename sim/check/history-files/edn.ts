@@ -6,7 +6,18 @@
  * printer adds in histories: `##Inf`, `#"regular expressions"` (as strings) and hexadecimal addresses. It evaluates nothing and
  * interprets no tag.
  */
-import { cursorAt, deeper, isPlainNumber, peek, readQuoted, readUnicodeEscape, refuse, type Cursor } from './cursor.js';
+import {
+  addItem,
+  closeList,
+  cursorAt,
+  deeper,
+  isPlainNumber,
+  peek,
+  readQuoted,
+  readUnicodeEscape,
+  refuse,
+  type Cursor,
+} from './cursor.js';
 import { listAt } from './deferred.js';
 import type { Form } from './form.js';
 
@@ -39,7 +50,7 @@ export function readEdnEntries(cursor: Cursor, take: (entry: Form) => void): voi
   const first = cursor.at;
   const close = skipToList(cursor);
   if (close !== undefined) {
-    for (const start = cursor.at++; !closes(cursor, start, close); ) take(readForm(cursor));
+    for (const start = cursor.at++; !closes(cursor, start, close);) take(readForm(cursor));
     if (!skipBlanks(cursor)) return;
   }
   // A list that is followed by more forms is an entry itself, which `take` refuses.
@@ -57,9 +68,8 @@ function skipToList(cursor: Cursor): string | undefined {
   return open === '[' ? ']' : open === '(' ? ')' : undefined;
 }
 
-/** Reads up to `limit` forms that begin between `at` and `end`, and ignores the rest. @throws UnreadableHistory */
-export function readEdnPart(text: string, at: number, end: number, limit: number): readonly Form[] {
-  const cursor = cursorAt(text, at, end);
+/** Reads up to `limit` forms from the cursor on, and ignores the rest. @throws UnreadableHistory */
+export function readEdnPart(cursor: Cursor, limit: number): readonly Form[] {
   const forms: Form[] = [];
   while (forms.length < limit && skipBlanks(cursor)) forms.push(readForm(cursor));
   return forms;
@@ -133,16 +143,20 @@ function readVector(cursor: Cursor): readonly Form[] {
 
 /** The items between the bracket at the cursor and `close`. */
 function readItems(cursor: Cursor, close: string): readonly Form[] {
-  const { items } = cursor;
-  const from = items.length;
-  for (const start = cursor.at++; !closes(cursor, start, close); ) items.push(readForm(cursor));
-  return items.splice(from);
+  const from = cursor.itemCount;
+  for (const start = cursor.at++; !closes(cursor, start, close);) addItem(cursor, readForm(cursor));
+  return closeList(cursor, from);
 }
 
 /** Moves to the next item of the list that opens at `start`. At the end of the list, it moves past `close` and returns true. */
 function closes(cursor: Cursor, start: number, close: string): boolean {
   if (!skipBlanks(cursor))
-    refuse(cursor, start, `a closing ${close}`, 'The bracket that opens here is never closed; was the file cut off?');
+    refuse(
+      cursor,
+      start,
+      `a closing ${close}`,
+      'The bracket that opens here is never closed; was the file cut off?',
+    );
   if (peek(cursor) !== close.charCodeAt(0)) return false;
   cursor.at++;
   return true;
@@ -231,16 +245,19 @@ function readCharacter(cursor: Cursor): Form {
 
 /** Everything up to the next blank, bracket, quote or comment; may be empty. */
 function takeWord(cursor: Cursor): string {
-  const from = cursor.at;
-  while (cursor.at < cursor.end && !endsWord(cursor.text.charCodeAt(cursor.at))) cursor.at++;
-  return cursor.text.slice(from, cursor.at);
+  const { text, at: from, end } = cursor;
+  let at = from;
+  while (at < end && !endsWord(text.charCodeAt(at))) at++;
+  cursor.at = at;
+  return text.slice(from, at);
 }
 
+const ENDS_WORD = Uint8Array.from({ length: 0x80 }, (_, code) =>
+  code <= 0x20 || ',";()[]{}'.includes(String.fromCharCode(code)) ? 1 : 0,
+);
+
 function endsWord(code: number): boolean {
-  if (code <= 0x20 || code === 0x2c) return true;
-  if (code === 0x22 || code === 0x28 || code === 0x29 || code === 0x3b || code === 0x5b || code === 0x5d)
-    return true;
-  return code === 0x7b || code === 0x7d || (code > 0x7f && /\s/.test(String.fromCharCode(code)));
+  return code < 0x80 ? ENDS_WORD[code] === 1 : isBlank(code);
 }
 
 function readWord(cursor: Cursor): Form {
@@ -268,7 +285,12 @@ function readKeyword(cursor: Cursor): Form {
   const at = cursor.at++;
   const name = takeWord(cursor);
   if (name !== '') return { type: 'keyword', name, at };
-  return refuse(cursor, at, 'a keyword', 'A colon has no name after it; is this JSON? Then say --format json.');
+  return refuse(
+    cursor,
+    at,
+    'a keyword',
+    'A colon has no name after it; is this JSON? Then say --format json.',
+  );
 }
 
 function canonicalNumber(word: string): string | undefined {

@@ -11,7 +11,7 @@ import { textsOf } from '../note.js';
 import { droppedAt } from './dropped.js';
 import { fieldOf, integerOf, itemsOf, nameOf, showForm, untagged, wordOf, type Form } from './form.js';
 import type { Outcome, RecordedOperation, Recording } from './recording.js';
-import { findingsOnFields, unknownInEvent, type UnknownField } from './unknown-fields.js';
+import { findingsOnFields, unknownInEvent, type Resembled, type UnknownField } from './unknown-fields.js';
 import { placeOf, refuseAt } from './unreadable.js';
 
 /** The process of Jepsen's fault injector. */
@@ -40,12 +40,15 @@ export function eventType(name: string | undefined): EventType | undefined {
   return eventTypes.find((type) => type === name);
 }
 
-/**
- * Converts a map from a history file into an event. @throws UnreadableHistory
- *
- * @param names the names of processes and operations so far. Events share them, which saves memory and the time to hash them.
- */
-export function eventOf(text: string, form: Form, names: Map<string, string>): HistoryEvent {
+/** What the events of one file have in common. */
+export interface Vocabulary {
+  /** The names of processes and operations. Events share them, which saves memory and the time to hash them. */
+  readonly names: Map<string, string>;
+  readonly resembled: Resembled;
+}
+
+/** Converts a map from a history file into an event. @throws UnreadableHistory */
+export function eventOf(text: string, form: Form, { names, resembled }: Vocabulary): HistoryEvent {
   const type = fieldOf(form, 'type');
   const process = fieldOf(form, 'process');
   const name = fieldOf(form, 'f');
@@ -63,13 +66,16 @@ export function eventOf(text: string, form: Form, names: Map<string, string>): H
   return {
     at: form.at,
     index: index === undefined ? undefined : integerOf(index),
-    process: process === undefined || process.type === 'nil' ? '' : shared(names, nameOf(process) ?? showForm(process)),
+    process:
+      process === undefined || process.type === 'nil'
+        ? ''
+        : shared(names, nameOf(process) ?? showForm(process)),
     type: known,
     name: shared(names, operation),
     key: fieldOf(form, 'key'),
     value: fieldOf(form, 'value'),
     error: error === undefined || untagged(error).type === 'nil' ? undefined : error,
-    unknownFields: unknownInEvent(form, known, operation),
+    unknownFields: unknownInEvent(form, known, operation, resembled),
   };
 }
 
@@ -160,7 +166,8 @@ function withTimes(text: string, events: readonly HistoryEvent[]): Paired {
     if (event.type === 'invoke') {
       if (process === '' && open.has(process)) refuseNameless(text, event, (open.get(process) as Open).event);
       if (open.has(process) || crashed.has(process)) restless.add(process);
-      if (!clients.has(process)) clients.set(process, process === '' ? 'the only process' : `process ${process}`);
+      if (!clients.has(process))
+        clients.set(process, process === '' ? 'the only process' : `process ${process}`);
       const client = clients.get(process) as string;
       open.set(process, { event, client, time, index: operations.length });
       operations.push(recorded(event, client, time, { type: 'unknown' }));
@@ -203,7 +210,9 @@ function isWithoutInvocations(events: readonly HistoryEvent[]): boolean {
 
 /** Treats all transactions as concurrent, each in a session of its own. */
 function withoutTimes(events: readonly HistoryEvent[]): Paired {
-  const operations = events.map((event, place) => recorded(event, `of event ${place + 1}`, 0, outcomeOf(event, events.length)));
+  const operations = events.map((event, place) =>
+    recorded(event, `of event ${place + 1}`, 0, outcomeOf(event, events.length)),
+  );
   return { operations, ignored: 0, lacksTimes: true, findings: [] };
 }
 
@@ -214,7 +223,12 @@ interface Open {
   readonly index: number;
 }
 
-function recorded(invocation: HistoryEvent, client: string, time: number, outcome: Outcome): RecordedOperation {
+function recorded(
+  invocation: HistoryEvent,
+  client: string,
+  time: number,
+  outcome: Outcome,
+): RecordedOperation {
   const { at, name, key, value = nilAt(at) } = invocation;
   return { at, client, name, key, input: value, invokedAt: time, outcome };
 }
@@ -226,7 +240,9 @@ function nilAt(at: number): Form {
 function outcomeOf({ at, type, value, error }: HistoryEvent, time: number): Outcome {
   const output = value ?? nilAt(at);
   if (type === 'ok')
-    return value === undefined ? { type: 'answered', at: time, output, isSilent: true } : { type: 'answered', at: time, output };
+    return value === undefined
+      ? { type: 'answered', at: time, output, isSilent: true }
+      : { type: 'answered', at: time, output };
   return type === 'fail' ? { type: 'failed', at: time, output, error } : { type: 'unknown' };
 }
 

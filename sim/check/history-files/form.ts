@@ -71,8 +71,19 @@ export function untagged(form: Form): Form {
 /** A safe integer, or undefined. */
 export function integerOf(form: Form): number | undefined {
   if (form.type !== 'number') return undefined;
-  const value = Number(form.text);
+  const value = form.text.length < 16 ? (digitsOf(form.text) ?? Number(form.text)) : Number(form.text);
   return Number.isSafeInteger(value) ? value : undefined;
+}
+
+/** The number, if the text has only digits. This is several times as fast as `Number`. */
+function digitsOf(text: string): number | undefined {
+  let value = 0;
+  for (let at = 0; at < text.length; at++) {
+    const digit = text.charCodeAt(at) - 0x30;
+    if (digit < 0 || digit > 9) return undefined;
+    value = 10 * value + digit;
+  }
+  return value;
 }
 
 /**

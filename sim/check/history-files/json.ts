@@ -2,7 +2,16 @@
  * A reader of JSON (RFC 8259) and JSON Lines that keeps the position of every value, so that an error in a history can name its
  * line. `JSON.parse` does not give positions.
  */
-import { deeper, isPlainNumber, peek, readQuoted, refuse, type Cursor } from './cursor.js';
+import {
+  addItem,
+  closeList,
+  deeper,
+  isPlainNumber,
+  peek,
+  readQuoted,
+  refuse,
+  type Cursor,
+} from './cursor.js';
 import { listAt } from './deferred.js';
 import type { Form } from './form.js';
 
@@ -34,9 +43,9 @@ export function readJsonEntries(cursor: Cursor, take: (entry: Form) => void): vo
 /** Skips whitespace and returns the next character, or the empty string at the end. */
 function skipBlanks(cursor: Cursor): string {
   for (; cursor.at < cursor.end; cursor.at++) {
-    const character = cursor.text[cursor.at] as string;
-    const isBlank = character === ' ' || character === '\n' || character === '\r' || character === '\t';
-    if (!isBlank && character !== '\ufeff') return character;
+    const code = cursor.text.charCodeAt(cursor.at);
+    const isBlank = code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09 || code === 0xfeff;
+    if (!isBlank) return String.fromCharCode(code);
   }
   return '';
 }
@@ -80,10 +89,9 @@ function isInWord(code: number): boolean {
 }
 
 function readElements(cursor: Cursor): readonly Form[] {
-  const { items } = cursor;
-  const from = items.length;
-  takeElements(cursor, (item) => void items.push(item));
-  return items.splice(from);
+  const from = cursor.itemCount;
+  takeElements(cursor, (item) => addItem(cursor, item));
+  return closeList(cursor, from);
 }
 
 function takeElements(cursor: Cursor, take: (item: Form) => void): void {

@@ -101,7 +101,9 @@ const CAS_REGISTER: typeof casRegisterModel = { ...casRegisterModel, ...AS_WRITT
 export function judgeHistory(text: string, options: JudgeOptions): Judgement {
   const format = options.format === 'auto' ? guessFormat(text) : options.format;
   const { model, initial } = options;
-  const recording = readRecording(text, format, { defersLists: model === 'list-append' || model === 'rw-register' });
+  const recording = readRecording(text, format, {
+    defersLists: model === 'list-append' || model === 'rw-register',
+  });
   switch (model) {
     case 'register': {
       const specification = initial === undefined ? REGISTER : beginningWith(REGISTER, initial);
@@ -141,7 +143,9 @@ function judged<S extends NonNullable<unknown>, I extends { readonly type: strin
 ): Judgement {
   const limits: CheckOptions = maxSteps === undefined ? {} : { maxSteps };
   const checked = checkLinearizable(specification, operations, limits);
-  const types = operations.filter(({ answeredAt }) => answeredAt !== undefined).map(({ input }) => input.type);
+  const types = operations
+    .filter(({ answeredAt }) => answeredAt !== undefined)
+    .map(({ input }) => input.type);
   const answered = types.length;
   const conclusion = conclude(checked.verdict, accept, [
     ...findings,

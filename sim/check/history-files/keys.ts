@@ -37,7 +37,12 @@ export function* withKeys(
   }
 }
 
-function refuseMixed(text: string, first: RecordedOperation, odd: RecordedOperation, key: Form | undefined): never {
+function refuseMixed(
+  text: string,
+  first: RecordedOperation,
+  odd: RecordedOperation,
+  key: Form | undefined,
+): never {
   const { line } = placeOf(text, first.at);
   return refuseAt(text, odd.at, {
     saw: key === undefined ? 'an operation without a key' : `an operation on the key ${showForm(key)}`,

@@ -7,6 +7,8 @@
  * Whatever stands before the process is not looked at, and blanks and tabs are alike. All other lines are counted, not read.
  * If one of them resembles an event, it counts as dropped.
  */
+import { cursorAt, type Cursor } from './cursor.js';
+import { FIELD_DEPTH } from './deferred.js';
 import { droppedAt } from './dropped.js';
 import { readEdnPart } from './edn.js';
 import { eventType, NEMESIS, pairEvents, type EventType, type HistoryEvent } from './events.js';
@@ -15,23 +17,24 @@ import type { Recording } from './recording.js';
 import { NO_FIELDS } from './unknown-fields.js';
 import { refuseAt } from './unreadable.js';
 
-const eventPattern = /(?:^|[ \t])(?!:type\b)([^\s{]+)[ \t]+:(invoke|ok|fail|info)[ \t]+:([^\s,()[\]{}";]+)/di;
+const eventPattern = /(?:^|[ \t])(?!:type\b)([^\s{]+)[ \t]+:(invoke|ok|fail|info)[ \t]+:([^\s,()[\]{}";]+)/i;
 /** A log ends with the results of Jepsen's checkers. Their `:type :invoke` and `:ok 5` are no events. */
 const nearEvent = /(?<!:type[ \t]+):invoke(?!\S)|(?<!\S)(?<!:\S+[ \t]+)\d+[ \t]+:(?:ok|fail)(?!\S)/i;
 
 /** @throws UnreadableHistory */
-export function readLogLines(text: string): Recording {
+export function readLogLines({ text, defersLists }: Cursor): Recording {
   const events: HistoryEvent[] = [];
   const dropped = new Set<number>();
   const otherLines = new Map<number, string>();
   for (let start = 0; start < text.length;) {
     const lineEnd = text.indexOf('\n', start);
     const end = lineEnd === -1 ? text.length : lineEnd;
-    const event = eventInLine(text, start, end);
     const line = text.slice(start, end);
+    const match = eventPattern.exec(line);
+    const event = match === null ? undefined : eventOfMatch(cursorAt(text, start, end, defersLists), match);
     if (event !== undefined) events.push(event);
     else if (line.trim() !== '') otherLines.set(start, line);
-    if (hasUnreadEvent(line)) dropped.add(start);
+    if (hasUnreadEvent(line, match)) dropped.add(start);
     start = end + 1;
   }
   if (events.length === 0) {
@@ -74,22 +77,24 @@ function withoutStrings(line: string): string {
 }
 
 /** Whether the line resembles an event before or after the one that is read. */
-function hasUnreadEvent(line: string): boolean {
-  const read = eventPattern.exec(line);
+function hasUnreadEvent(line: string, read: RegExpExecArray | null): boolean {
   // After a failure, the line may quote an operation.
   if (read?.[2] === 'fail' || read?.[2] === 'info') return false;
   const rest = read === null ? line : line.slice(0, read.index) + line.slice(read.index + read[0].length);
   return nearEvent.test(withoutStrings(rest));
 }
 
-function eventInLine(text: string, start: number, end: number): HistoryEvent | undefined {
-  const match = eventPattern.exec(text.slice(start, end));
-  const type = eventType(match?.[2]?.toLowerCase());
-  if (match === null || type === undefined) return undefined;
+/** @param line a cursor at the start of the line. */
+function eventOfMatch(line: Cursor, match: RegExpExecArray): HistoryEvent | undefined {
+  const type = eventType(match[2]?.toLowerCase());
+  if (type === undefined) return undefined;
   const process = (match[1] as string).replace(/^:|^"|"$/g, '');
-  const at = start + (match.indices?.[1]?.[0] ?? 0);
+  const at = line.at + match.index + (/^[ \t]/.test(match[0]) ? 1 : 0);
+  line.at += match.index + match[0].length;
+  // The value stands for the field of an entry.
+  line.depth = FIELD_DEPTH - 1;
   const isClient = process !== NEMESIS;
-  const [value, error] = isClient ? valuesAfter(text, start + match.index + match[0].length, end, type) : [];
+  const [value, error] = isClient ? valuesAfter(line, type) : [];
   return {
     at,
     index: undefined,
@@ -107,10 +112,11 @@ function eventInLine(text: string, start: number, end: number): HistoryEvent | u
  * Reads the value and the error after it. The text after a failed or crashed operation is meant for people and need not be EDN,
  * so a syntax error there only ends the reading.
  */
-function valuesAfter(text: string, at: number, end: number, type: EventType): readonly Form[] {
-  if (type === 'invoke' || type === 'ok') return readEdnPart(text, at, end, 1);
+function valuesAfter(line: Cursor, type: EventType): readonly Form[] {
+  if (type === 'invoke' || type === 'ok') return readEdnPart(line, 1);
+  const { text, at, end } = line;
   try {
-    return readEdnPart(text, at, end, 2);
+    return readEdnPart(cursorAt(text, at, end), 2);
   } catch {
     return [{ type: 'symbol', name: text.slice(at, end).trim(), at }];
   }

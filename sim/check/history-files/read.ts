@@ -1,7 +1,7 @@
 /** Parses a history file in any format into a `Recording`, and guesses the format. */
 import { cursorAt, type Cursor } from './cursor.js';
 import { readEdnEntries } from './edn.js';
-import { eventOf, inOrderOfIndex, pairEvents, type HistoryEvent } from './events.js';
+import { eventOf, inOrderOfIndex, pairEvents, type HistoryEvent, type Vocabulary } from './events.js';
 import { fieldOf, showForm, untagged, type Form } from './form.js';
 import { readJsonEntries } from './json.js';
 import { readLogLines } from './log-lines.js';
@@ -22,7 +22,11 @@ export function readHistory(written: string, format: HistoryFormat): Recording {
 }
 
 /** As `readHistory`. With `defersLists`, the use of a list may throw too. */
-export function readRecording(written: string, format: HistoryFormat, { defersLists }: Pick<Cursor, 'defersLists'>): Recording {
+export function readRecording(
+  written: string,
+  format: HistoryFormat,
+  { defersLists }: Pick<Cursor, 'defersLists'>,
+): Recording {
   // A line, and with it a comment, may end with a carriage return alone.
   const text = written.replace(/\r(?!\n)/g, '\n');
   const recording = readIn(format, cursorAt(text, 0, text.length, defersLists));
@@ -49,7 +53,7 @@ function refuseLostBytes({ text, operations }: Recording): void {
 function readIn(format: HistoryFormat, cursor: Cursor): Recording {
   switch (format) {
     case 'log':
-      return readLogLines(cursor.text);
+      return readLogLines(cursor);
     case 'edn':
       return recordingOf(cursor, readEdnEntries);
     case 'json':
@@ -103,9 +107,9 @@ function isEvent(entry: Form): boolean {
 
 function eventsReader(text: string): EntryReader {
   const events: HistoryEvent[] = [];
-  const names = new Map<string, string>();
+  const vocabulary: Vocabulary = { names: new Map(), resembled: new Map() };
   return {
-    add: (entry) => void events.push(eventOf(text, entry, names)),
+    add: (entry) => void events.push(eventOf(text, entry, vocabulary)),
     finish: () => pairEvents(text, inOrderOfIndex(events), { otherLines: 0, findings: [] }),
   };
 }

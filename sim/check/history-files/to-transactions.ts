@@ -78,10 +78,12 @@ function partsOf(form: Form): readonly Form[] | undefined {
 }
 
 function refuseOther(text: string, asked: Form, answered: Form): void {
-  const [before, after] = [itemsOf(asked) ?? [], itemsOf(answered) ?? []];
+  const before = itemsOf(asked) ?? [];
+  const after = itemsOf(answered) ?? [];
   const kind = kindOf(before[0]);
   const isSame = (place: number): boolean => {
-    const [one, other] = [before[place], after[place]];
+    const one = before[place];
+    const other = after[place];
     return one === undefined || other === undefined ? one === other : showForm(one) === showForm(other);
   };
   const isRead = kind === 'r' || kind === 'scan';

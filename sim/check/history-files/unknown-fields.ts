@@ -5,7 +5,7 @@
 
 import { isNearly } from '../../../core/machine/spelling.js';
 import { finding, type Finding } from '../../system/findings/finding.js';
-import { fieldOf, showForm, untagged, wordOf, type Form } from './form.js';
+import { fieldOf, nameOf, showForm, untagged, wordOf, type Form } from './form.js';
 import { placeOf } from './unreadable.js';
 
 export interface UnknownField {
@@ -38,23 +38,44 @@ export function unknownInOperation(form: Form): readonly UnknownField[] {
  * A Jepsen test may add any field. One counts if the event lacks a value that it needs, or if it resembles a field whose loss can hide a
  * violation. A misspelt `:value` counts beside the right one too, because a client builds its completion from the invocation.
  */
-export function unknownInEvent(form: Form, type: string, operation: string): readonly UnknownField[] {
+export function unknownInEvent(
+  form: Form,
+  type: string,
+  operation: string,
+  resembled: Resembled,
+): readonly UnknownField[] {
   const names = namesBeyond(form, OF_EVENTS);
   if (names.length === 0) return NO_FIELDS;
   const lacks = (field: string): boolean => fieldOf(form, field) === undefined;
   const needsValue = WITHOUT_VALUE[type]?.includes(operation) === false;
-  return names.flatMap((name) => {
-    const resembles = (field: string): boolean => isNearly(wordOf(name) ?? '', field);
+  const fields = names.flatMap((name) => {
+    const near = resembledBy(wordOf(name) ?? '', resembled);
+    const resembles = (field: string): boolean => near.includes(field);
     if (needsValue && (lacks('value') || resembles('value'))) return [{ name, meant: ['value'] }];
-    const meant = ['value', 'key', 'index'].filter((field) => lacks(field) && resembles(field));
+    const meant = near.filter(lacks);
     return meant.length === 0 ? [] : [{ name, meant }];
   });
+  return fields.length === 0 ? NO_FIELDS : fields;
+}
+
+/** By an unknown name: the fields that it resembles. Most files repeat their few unknown names in every event. */
+export type Resembled = Map<string, readonly string[]>;
+
+function resembledBy(name: string, resembled: Resembled): readonly string[] {
+  const near = resembled.get(name) ?? ['value', 'key', 'index'].filter((field) => isNearly(name, field));
+  resembled.set(name, near);
+  return near;
 }
 
 function namesBeyond(form: Form, known: readonly string[]): readonly Form[] {
   const map = untagged(form);
   if (map.type !== 'map') return [];
-  return map.entries.filter((entry) => !known.includes(wordOf(entry[0]) ?? '')).map(([name]) => name);
+  const names: Form[] = [];
+  for (const entry of map.entries) {
+    const name = nameOf(entry[0]) ?? '';
+    if (!known.includes(name) && !known.includes(name.toLowerCase())) names.push(entry[0]);
+  }
+  return names;
 }
 
 /** One finding for each name, at its first place. */

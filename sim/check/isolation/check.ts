@@ -179,9 +179,9 @@ function search(
   for (;;) {
     const drawn = drawGraph(facts, observed, sessions);
     const findings = copyOfFindings(singles);
-    const cycles = searchCycles(facts, findings, drawn.edges, maxSteps);
-    if (cycles.gaveUp || hasForbidden(findings)) return { ...cycles, drawn, findings };
     const graph = arrange(drawn.edges);
+    const cycles = searchCycles(facts, findings, drawn.edges, graph, maxSteps);
+    if (cycles.gaveUp || hasForbidden(findings)) return { ...cycles, drawn, findings };
     for (let found = 0; found === 0;) {
       const [rule] = rules;
       if (rule === undefined || left <= 0) return { ...cycles, drawn, findings };

@@ -91,10 +91,10 @@ export function searchCycles(
   facts: Facts,
   findings: Findings,
   edges: EdgeList,
+  graph: Graph,
   maxSteps: number,
 ): SearchResult {
   if (edges.nodes + edges.count > maxSteps) return { gaveUp: true, cutShort: true };
-  const graph = arrange(edges);
   const whole = findComponents(graph, allEdges);
   if (whole.count === 0) return { gaveUp: false, cutShort: false };
   const search: Search = {

@@ -113,7 +113,11 @@ export function addImpliedOrders(
       followed.map((version) => writerOf(facts, version)),
       (transaction, bits) => {
         let passing = bits;
-        for (let place = at(writes.starts, transaction); place < at(writes.starts, transaction + 1); place++) {
+        for (
+          let place = at(writes.starts, transaction);
+          place < at(writes.starts, transaction + 1);
+          place++
+        ) {
           const earlier = bits & at(ofKey, at(writtenKeys, place));
           if (earlier === 0) continue;
           if (by === 'writers') notes(earlier, at(written, place));
@@ -170,8 +174,9 @@ function follow(
   const { starts, targets, types, transactions } = graph;
   const touched: number[] = [];
   const goOn = (node: number, bits: number): void => {
-    for (let slot = at(starts, node); slot < at(starts, node + 1); slot++) {
-      run.steps += 1;
+    const end = at(starts, node + 1);
+    run.steps += end - at(starts, node);
+    for (let slot = at(starts, node); slot < end; slot++) {
       if ((byteAt(types, slot) & mask) === 0) continue;
       const target = at(targets, slot);
       const fresh = bits & ~at(reach, target);

@@ -4,7 +4,7 @@
  * There are three verdicts: `unknown` means that the budget ran out, and is not a pass. Every key first gets a small budget. The
  * keys that are still undecided then get four times as much, and so on up to the limit, so that one hard key does not hide an
  * easy illegal one. Each round starts a key's search anew. With a factor of four that costs at most a third more, and only one
- * search is in memory at a time.
+ * search is in memory at a time. From the second round on, a long key gets at least a budget that fits its length.
  *
  * A key that the model decides by itself needs no search, except for one round that may explain a violation.
  */
@@ -17,7 +17,7 @@ import { prepareSubhistory, type Subhistory } from './subhistory.js';
 
 /** The options of `checkLinearizable`. */
 export interface CheckOptions {
-  /** The maximum number of calls of the model for one key in one round; at least 1. The default is 4,000,000. */
+  /** The maximum number of calls of the model for one key in one round; at least 1. The default is 4,000,000, or 100 for each operation of the key if that is more. */
   readonly maxSteps?: number;
 }
 
@@ -52,6 +52,8 @@ export interface CheckResult<I, O> {
 
 const defaultMaxSteps = 4_000_000;
 const firstRoundSteps = 10_000;
+/** A legal history of ten clients needs 5 to 50. */
+const stepsPerOperation = 100;
 const problemsShown = 5;
 
 /**
@@ -76,7 +78,9 @@ export function checkLinearizable<S extends NonNullable<unknown>, I, O>(
   const tasks = [...partitionByKey(operations)].map(([key, own]) => taskOf(model, key, own));
   for (let budget = Math.min(firstRoundSteps, maxSteps); ; budget = Math.min(budget * 4, maxSteps)) {
     for (const task of tasks) {
-      if (task.result.verdict === 'unknown') task.result = attempt(model, task, budget);
+      const forLength = budget > firstRoundSteps ? stepsPerOperation * task.operations.length : 0;
+      const own = Math.min(Math.max(budget, forLength), options.maxSteps ?? Infinity);
+      if (task.result.verdict === 'unknown' && own > task.budget) task.result = attempt(model, task, own);
     }
     const verdict = worst(tasks.map(({ result }) => result.verdict));
     if (verdict !== 'unknown' || budget >= maxSteps) {
@@ -98,6 +102,8 @@ interface Task<I, O> {
   readonly contradiction: Contradiction<I, O> | undefined;
   /** The contradiction from `decide`. It explains the key only if the search does not get to its end. */
   readonly refutation: Contradiction<I, O> | undefined;
+  /** The budget of the latest search. */
+  budget: number;
   result: KeyResult<I, O>;
 }
 
@@ -114,6 +120,7 @@ function taskOf<S extends NonNullable<unknown>, I, O>(
     history: undefined,
     contradiction: model.contradiction?.(operations),
     refutation,
+    budget: 0,
     result: order === undefined ? result : { ...result, verdict: 'valid', steps: order.length, order },
   };
 }
@@ -144,6 +151,7 @@ function attempt<S extends NonNullable<unknown>, I, O>(
 ): KeyResult<I, O> {
   const { operations, result, history = prepareSubhistory(model, operations) } = task;
   const { verdict: found, order, steps } = search(model, history, budget);
+  task.budget = budget;
   task.history = found === 'unknown' ? history : undefined;
   const contradiction = task.contradiction ?? (found === 'invalid' ? undefined : task.refutation);
   if (found === 'valid' && contradiction !== undefined) {

@@ -72,7 +72,7 @@ export function counterexample<S extends NonNullable<unknown>, I, O>(
     (before, { input, output }) => model.step(before, input, output) ?? before,
     model.initial,
   );
-  const candidates = [...unplaced, ...history.unanswered].filter(
+  const candidates = [...unplaced, ...history.open].filter(
     (operation) => !placed.has(operation) && operation.invokedAt <= (firstToAnswer.answeredAt as number),
   );
   const describe = (operation: Operation<I, O>): DescribedOperation<I, O> => ({

@@ -39,7 +39,8 @@ export function findHistoryProblems<I, O>(operations: readonly Operation<I, O>[]
   const problems: string[] = [];
   const seen = new Set<number>();
   for (const operation of operations) {
-    const note = (problem: string): void => void problems.push(`operation ${operation.id} of client ${operation.client} ${problem}`);
+    const note = (problem: string): void =>
+      void problems.push(`operation ${operation.id} of client ${operation.client} ${problem}`);
     if (!Number.isSafeInteger(operation.id)) {
       note('has an id that is not an integer; number the operations 0, 1, 2 …');
     } else if (seen.has(operation.id)) {

@@ -62,4 +62,6 @@ export interface Hint<O> {
    * only the earliest is tried. `undefined` means that the operation is like no other.
    */
   readonly likeness: string | undefined;
+  /** True only when every legal order stays legal without the operation. Then it is left out. @internal */
+  readonly isNeedless?: boolean;
 }

@@ -5,6 +5,7 @@
 import type { Operation } from './history.js';
 import type { Hint, Model } from './model.js';
 import { quote } from './picture.js';
+import { occurringIn } from './substrings.js';
 
 export type TextInput =
   | { readonly type: 'get' }
@@ -85,23 +86,22 @@ function shorten(text: string): string {
 }
 
 /**
- * A text that appears in no answer must have been overwritten before the next get. So unanswered puts of such texts are
- * interchangeable, and so are such appends. Operations with equal texts always are.
+ * A text that appears in no answer must have been overwritten before the next get. So an unanswered put or append of such a text
+ * need not have happened. Operations with equal texts are interchangeable.
  */
 function hints(
   operations: readonly Operation<TextInput, TextOutput>[],
 ): (operation: Operation<TextInput, TextOutput>) => Hint<never> {
-  const answers = new Set(
-    operations.flatMap(({ output }) => (output?.type === 'got' && output.text !== '' ? [output.text] : [])),
-  );
-  const isSeen = (text: string): boolean => {
-    if (text === '') return true;
-    for (const answer of answers) if (answer.includes(text)) return true;
-    return false;
-  };
+  const answers = new Set<string>();
+  const unanswered = new Set<string>();
+  for (const { input, output } of operations) {
+    if (output?.type === 'got') answers.add(output.text);
+    else if (output === undefined && input.type !== 'get') unanswered.add(input.text);
+  }
+  const seen = occurringIn(answers, unanswered);
   return ({ input }) => {
     if (input.type === 'get') return { impliedOutput: undefined, likeness: undefined };
-    const text = isSeen(input.text) ? input.text : null;
-    return { impliedOutput: undefined, likeness: JSON.stringify([input.type, text]) };
+    const isNeedless = input.text !== '' && !seen.has(input.text);
+    return { impliedOutput: undefined, likeness: JSON.stringify([input.type, input.text]), isNeedless };
   };
 }

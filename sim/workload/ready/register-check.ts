@@ -122,7 +122,10 @@ function search(calls: readonly RegisterCall[]): Found | 'unknown' {
   }
   const wrong = answers[illegal] as RegisterCall;
   const { lastPlaced = [], blocked = [], contradiction } = checked.counterexample ?? {};
-  const deadEnd = [...lastPlaced.slice(-4), ...blocked.filter(({ operation }) => operation.answeredAt !== undefined)];
+  const deadEnd = [
+    ...lastPlaced.slice(-4),
+    ...blocked.filter(({ operation }) => operation.answeredAt !== undefined),
+  ];
   const shown = new Set((contradiction?.operations ?? deadEnd).map(({ operation }) => operation.id));
   return {
     property: PROPERTY,

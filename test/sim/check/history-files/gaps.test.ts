@@ -92,7 +92,7 @@ it.each<[string, string, Partial<JudgeOptions>?]>([
   ['the order of time is not known', TRANSACTIONS, { model: 'list-append' }],
   [
     'the search gave up',
-    `1 :invoke :write 2\n2 :invoke :write 3\n${GOOD}1 :ok :write 2\n2 :ok :write 3`,
+    `1 :invoke :write 1\n2 :invoke :write 3\n${GOOD}1 :ok :write 1\n2 :ok :write 3`,
     { maxSteps: 1 },
   ],
 ])('"%s" is the gap of %j, and only its name excuses it', (name, text, options) => {

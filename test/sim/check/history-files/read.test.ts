@@ -6,7 +6,8 @@ import { readHistory, readRecording } from '../../../../sim/check/history-files/
 import { UnreadableHistory } from '../../../../sim/check/history-files/unreadable.js';
 import { runs } from '../../../support/tiers.js';
 
-const WRITE = '{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :ok, :f :write, :value 1}\n';
+const WRITE =
+  '{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :ok, :f :write, :value 1}\n';
 
 describe('reading a history', () => {
   it('does not count the lines before each operation', () => {
@@ -20,9 +21,12 @@ describe('reading a history', () => {
     expect(count).toBeLessThan(1_000);
   });
 
-  it.each([`[${WRITE}]`, `(${WRITE}) ; end`, `#a.History #b [${WRITE}]`, `#_ [] #a.Op${WRITE}`])('finds the entries of %j', (text) => {
-    expect(readHistory(text, 'edn').operations).toHaveLength(1);
-  });
+  it.each([`[${WRITE}]`, `(${WRITE}) ; end`, `#a.History #b [${WRITE}]`, `#_ [] #a.Op${WRITE}`])(
+    'finds the entries of %j',
+    (text) => {
+      expect(readHistory(text, 'edn').operations).toHaveLength(1);
+    },
+  );
 
   it.each([
     ['edn', `[${WRITE}] ${WRITE}`],
@@ -32,14 +36,31 @@ describe('reading a history', () => {
   });
 
   it('gives a list the same items whether it is parsed at once or later', () => {
-    const pieces = fc.constantFrom('[]', '[1 :a]', '7', '"]"', '"["', '"\\""', '"\\"]"', '\\]', '\\"', '; ]\n', '#_ 1', '"é"', '{1 [2]}');
+    const pieces = fc.constantFrom(
+      '[]',
+      '[1 :a]',
+      '7',
+      '"]"',
+      '"["',
+      '"\\""',
+      '"\\"]"',
+      '\\]',
+      '\\"',
+      '; ]\n',
+      '#_ 1',
+      '"é"',
+      '{1 [2]}',
+    );
 
     fc.assert(
       fc.property(fc.array(pieces), (items) => {
         const text = `{:process 0, :type :invoke, :value [${items.join(' ')}], :f :txn, :error ["]"]}`;
 
         const [atOnce, later] = [false, true].map((defersLists) =>
-          readRecording(text, 'edn', { defersLists }).operations.map(({ name, input }) => [name, showForm(input)]),
+          readRecording(text, 'edn', { defersLists }).operations.map(({ name, input }) => [
+            name,
+            showForm(input),
+          ]),
         );
 
         expect(later).toEqual(atOnce);
@@ -50,7 +71,10 @@ describe('reading a history', () => {
 
   it('refuses a malformed transaction at its place', () => {
     const judge = (): unknown =>
-      judgeHistory('\n{:process 0, :type :invoke, :value [[:r 1x nil]]}', { model: 'list-append', format: 'edn' });
+      judgeHistory('\n{:process 0, :type :invoke, :value [[:r 1x nil]]}', {
+        model: 'list-append',
+        format: 'edn',
+      });
 
     expect(judge).toThrow(UnreadableHistory);
     expect(judge).toThrow('line 2, column 41');

@@ -22,7 +22,9 @@ type Value = string | null;
 type RegisterLine = Line<CasRegisterInput, CasRegisterOutput>;
 
 const write = (from: number, to: number | undefined, value: Value): RegisterLine =>
-  to === undefined ? [from, to, { type: 'write', value }] : [from, to, { type: 'write', value }, { type: 'written' }];
+  to === undefined
+    ? [from, to, { type: 'write', value }]
+    : [from, to, { type: 'write', value }, { type: 'written' }];
 const read = (from: number, to: number | undefined, value: Value): RegisterLine =>
   to === undefined ? [from, to, { type: 'read' }] : [from, to, { type: 'read' }, { type: 'read', value }];
 
@@ -50,7 +52,10 @@ const cases = fc
     odd: fc.tuple(fc.nat(30), fc.constantFrom('repeats', 'compares')),
   })
   .map(({ initial, perTick, planned, wrongReads, odd: [oddPlace, oddity] }) => {
-    const values = [initial, ...planned.flatMap(({ kind }, place) => (kind === 'write' ? [String(place)] : []))];
+    const values = [
+      initial,
+      ...planned.flatMap(({ kind }, place) => (kind === 'write' ? [String(place)] : [])),
+    ];
     const wrong = new Map(wrongReads.map(([place, other]) => [place, values[other % values.length] ?? null]));
     let held: Value = initial;
     const lines = planned.map(({ kind, fate, before, after }, place): RegisterLine => {
@@ -138,15 +143,33 @@ describe('sorting a register', () => {
 
   it.each<readonly [string, readonly RegisterLine[], readonly number[]]>([
     ['a read returns "x", and no write of "x" took effect', [read(11, 12, 'x')], [30]],
-    ['the only write of "x" begins after that read has ended', [read(11, 12, 'x'), write(13, 14, 'x')], [30, 31]],
+    [
+      'the only write of "x" begins after that read has ended',
+      [read(11, 12, 'x'), write(13, 14, 'x')],
+      [30, 31],
+    ],
     ['holds its initial value null after it has held "v0"', [read(11, 12, null)], [0, 30]],
-    ['holds "v3" both before and after "x"', [write(11, undefined, 'x'), read(12, 13, 'x'), read(14, 15, 'v3')], [3, 30, 31, 32]],
+    [
+      'holds "v3" both before and after "x"',
+      [write(11, undefined, 'x'), read(12, 13, 'x'), read(14, 15, 'v3')],
+      [3, 30, 31, 32],
+    ],
   ])('explains a violation that the search does not reach: %s', (reason, lines, ids) => {
     const result = checkLinearizable(casRegisterModel, history([...crowd, ...lines]), { maxSteps: 1_000 });
 
     expect(explainCounterexample(result)).toContain(reason);
-    expect(result.counterexample?.contradiction?.operations.map(({ operation }) => operation.id)).toEqual(ids);
+    expect(result.counterexample?.contradiction?.operations.map(({ operation }) => operation.id)).toEqual(
+      ids,
+    );
     expect(drawCounterexample(result)).toContain('<svg');
+  });
+
+  it('leaves a long key to one more search, with a budget for its length', () => {
+    const lines = Array.from({ length: 41_000 }, (_, place) => write(place, place, 'a'));
+
+    const { verdict, keys } = checkLinearizable(onlySearching(casRegisterModel), history(lines));
+
+    expect([verdict, keys[0]?.steps]).toEqual(['valid', 10_001 + lines.length]);
   });
 
   it('leaves a copy of the model with another step to the search', () => {

@@ -9,6 +9,7 @@ import {
   type TextOutput,
 } from '../../../../sim/check/linearizability/text-model.js';
 import { isLinearizable } from './brute-force.js';
+import { history as historyOf, type Line } from './histories.js';
 import { IS_FULL, runs } from '../../../support/tiers.js';
 
 /** Few and short texts, so that puts repeat, begin each other and are appended too. */
@@ -57,6 +58,17 @@ describe('the model of a text', () => {
     );
 
     if (IS_FULL) expect(seen).toEqual(new Set([true, false]));
+  });
+
+  it('does not try the unanswered appends that nobody saw', () => {
+    const lost = Array.from({ length: 20 }, (_, place): Line<TextInput, TextOutput> => [
+      0,
+      undefined,
+      { type: 'append', text: `lost ${place}` },
+    ]);
+    const operations = historyOf([...lost, [1, 2, { type: 'get' }, { type: 'got', text: 'x' }]]);
+
+    expect(checkLinearizable(textModel, operations, { maxSteps: 5 }).verdict).toBe('invalid');
   });
 
   it('knows an answer as impossible once its only beginning is lost', () => {
