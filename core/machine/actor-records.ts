@@ -9,7 +9,7 @@
  */
 
 import { isSameData } from '../data/same-data.js';
-import { entryKey, joinLists, SHORT_LIST, writeList, type Places } from './list-records.js';
+import { entryKey, isSameField, joinLists, SHORT_LIST, writeList, type Places } from './list-records.js';
 import type { StorageChange, StoredRecord } from './machine.js';
 
 interface Durability {
@@ -64,7 +64,7 @@ export function writeChanges(
   let next = lists;
   for (const field of durableFields) {
     const [was, is, key] = [(before as Fields)[field], (after as Fields)[field], `${name}.${field}`];
-    if (isSameData(was, is)) continue;
+    if (isSameField(was, is)) continue;
     const places = lists?.[key] ?? [];
     const wasSplit = places.length > 0;
     const isSplit = Array.isArray(is) && (wasSplit || (splitsLists && is.length > SHORT_LIST));

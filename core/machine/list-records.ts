@@ -3,6 +3,7 @@
  * has an empty list. An entry's key ends in its place: a number that sorts the entries, with gaps for later ones.
  */
 
+import { changedIndexes } from '../data/list-changes.js';
 import { hashOfData, isSameData } from '../data/same-data.js';
 import type { StorageChange, StoredRecord } from './machine.js';
 
@@ -60,30 +61,63 @@ export function writeList(
   before: { readonly entries: readonly unknown[]; readonly places: Places },
   after: readonly unknown[],
 ): Places {
-  const places = keptPlaces(before.entries, before.places, after);
-  for (let from = places.indexOf(0); from >= 0; from = places.indexOf(0, from)) {
+  const { places, unplaced, vacated } = keptPlaces(before.entries, before.places, after);
+  const taken = new Set<number>();
+  for (const from of unplaced) {
+    if (places[from] !== 0) continue;
     const { end, first, gap } = roomFrom(places, from);
     for (let i = from; i < end; i += 1) {
+      if (places[i] !== 0) vacated.push(places[i] as number);
       const place = (places[i] = first + (i - from) * gap);
+      taken.add(place);
       changes.push({ type: 'Put', key: entryKey(key, place), value: { [field]: [after[i]] } });
     }
   }
-  let at = 0;
-  for (const place of before.places) {
-    while ((places[at] ?? Infinity) < place) at += 1;
-    if (places[at] !== place) changes.push({ type: 'Drop', key: entryKey(key, place) });
-  }
-  return places;
+  for (const place of vacated.sort((a, b) => a - b))
+    if (!taken.has(place)) changes.push({ type: 'Drop', key: entryKey(key, place) });
+  // The simulator freezes states, and would look at each number for that.
+  return Object.isFrozen(before.places) ? Object.freeze(places) : places;
 }
 
-/** For each entry of `after`: its old place, or 0 if it is new or changed. */
-function keptPlaces(before: readonly unknown[], places: Places, after: readonly unknown[]): number[] {
-  const kept = new Array<number>(after.length).fill(0);
-  for (let old = 0, at = 0; old < before.length && at < after.length;) {
-    if (isSameData(before[old], after[at])) kept[at++] = places[old++] as number;
-    else [old, at] = nextMatch(before, old, after, at);
+/** Whether the two values of a field have the same contents. For lists, it looks only at the entries that were replaced. */
+export function isSameField(was: unknown, is: unknown): boolean {
+  if (was === is || !Array.isArray(was) || !Array.isArray(is)) return isSameData(was, is);
+  return was.length === is.length && changedIndexes(was, is).every((i) => isSameData(was[i], is[i], 1));
+}
+
+interface Kept {
+  /** For each entry of the new list: its old place, or 0 if it is new or changed. */
+  readonly places: number[];
+  /** The indexes of those zeros, in ascending order. */
+  readonly unplaced: readonly number[];
+  /** The old places that no entry has kept. */
+  readonly vacated: number[];
+}
+
+function keptPlaces(before: readonly unknown[], oldPlaces: Places, after: readonly unknown[]): Kept {
+  const places = [...oldPlaces];
+  const [unplaced, vacated]: [number[], number[]] = [[], []];
+  const changed = changedIndexes(before, after);
+  const common = Math.min(before.length, after.length);
+  for (let old = 0, at = 0, next = 0; old < before.length || at < after.length;) {
+    if (old === at) {
+      while ((changed[next] ?? Infinity) < at) next += 1;
+      old = at = changed[next] ?? common;
+    }
+    const hasBoth = old < before.length && at < after.length;
+    if (hasBoth && isSameData(before[old], after[at])) {
+      places[at++] = oldPlaces[old++] as number;
+      continue;
+    }
+    const [oldMatch, match] = hasBoth ? nextMatch(before, old, after, at) : [before.length, after.length];
+    for (; old < oldMatch; old += 1) vacated.push(oldPlaces[old] as number);
+    for (; at < match; at += 1) {
+      places[at] = 0;
+      unplaced.push(at);
+    }
   }
-  return kept;
+  places.length = after.length;
+  return { places, unplaced, vacated };
 }
 
 /** The nearest positions at which the two lists seem to have the same entry again. The caller compares the entries. */

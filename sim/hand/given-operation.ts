@@ -26,7 +26,7 @@ export class GivenOperations {
     const { workload, scenario } = this;
     const client = { number: 1, stream: streamOf(scenario.seed, 'client', 1) };
     this.#samples ??= Array.from({ length: SAMPLES }, (_, i) =>
-      drawOperation(workload, scenario, client, i + 1, []),
+      drawOperation(workload, scenario, client, i + 1, () => []),
     );
     const samples = this.#samples.filter(isRecord);
     const [first] = samples;

@@ -353,7 +353,9 @@ function asking<Settings, Q, A>(
 ): (scenario: Scenario<Settings>, client: number, number: number) => Q {
   return (scenario, client, number) => {
     const stream = streamOf(scenario.seed, 'client', client);
-    return workload.toRequest(drawOperation(workload, scenario, { number: client, stream }, number, []));
+    return workload.toRequest(
+      drawOperation(workload, scenario, { number: client, stream }, number, () => []),
+    );
   };
 }
 

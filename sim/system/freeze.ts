@@ -1,18 +1,42 @@
 /** Deeply freezes plain data, and makes mutable copies of frozen data. */
 
 import { dateAt, isDate } from '../../core/data/date.js';
+import { changedIndexes, LONG_LIST } from '../../core/data/list-changes.js';
 
 /**
  * Freezes a value and all plain objects and arrays in it, and returns it. An object that is already frozen is assumed to be
  * deeply frozen. States share most of their structure, so only new parts cost anything. Instances of classes are not frozen.
+ *
+ * @param before the value that this one was made from. If that is frozen, the parts that the two share are not looked at.
  */
-export function freezeDeep<T>(value: T): T {
+export function freezeDeep<T>(value: T, before?: unknown): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value) || !isPlain(value)) return value;
-  // Freeze before descending, so that a cyclic value ends the recursion.
-  Object.freeze(value);
-  if (Array.isArray(value)) for (const item of value) freezeDeep(item);
-  else for (const item of Object.values(value)) freezeDeep(item);
+  const hasBefore =
+    typeof before === 'object' && before !== null && Object.isFrozen(before) && isPlain(before);
+  if (Array.isArray(value)) freezeList(value, hasBefore && Array.isArray(before) ? before : []);
+  else freezeFields(value as Fields, hasBefore ? (before as Fields) : undefined);
   return value;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Like `freezeList`, it freezes before it descends, so that a cyclic value ends the recursion. */
+function freezeFields(fields: Fields, before: Fields | undefined): void {
+  Object.freeze(fields);
+  if (before === undefined) for (const item of Object.values(fields)) freezeDeep(item);
+  else for (const name of Object.keys(fields)) freezePart(fields[name], before[name]);
+}
+
+function freezeList(list: readonly unknown[], before: readonly unknown[]): void {
+  const changed = before.length < LONG_LIST ? undefined : changedIndexes(before, list);
+  Object.freeze(list);
+  for (const i of changed ?? []) freezeDeep(list[i], before[i]);
+  for (let i = changed === undefined ? 0 : before.length; i < list.length; i += 1)
+    freezePart(list[i], before[i]);
+}
+
+function freezePart(part: unknown, before: unknown): void {
+  if (part !== before) freezeDeep(part, before);
 }
 
 function isPlain(value: object): boolean {

@@ -123,7 +123,7 @@ function watchMachine<S, M, Q, A, D>(
     if (problem !== undefined) throw new PropertyBroken(INVALID_EFFECT, `${where()}: it ${problem}`);
     if (neighbours !== undefined) checkLinks(taken.effects, node, neighbours, where);
     // Always freeze the initial state. Runs often share objects of it, so a run that mutated it would change later runs.
-    if (checksPurity || steps === 0) freezeDeep(taken.state);
+    if (checksPurity || steps === 0) freezeDeep(taken.state, given[0]);
     calls += 1;
     variableCheck()?.keep({ where, givesTheSame: () => gives(taken, () => take(make(), given)) });
     if (

@@ -281,7 +281,8 @@ export function loadOf<Settings, Q, A>(
   return {
     mayAskAgain: workload.mayAskAgain === true,
     draw(client, number) {
-      const earlier = client.asked?.map((id) => history()[id] as Operation<unknown, A>) ?? [];
+      const earlier = (): readonly Operation<unknown, A>[] =>
+        client.asked?.map((id) => history()[id] as Operation<unknown, A>) ?? [];
       return withKey(drawOperation(workload, scenario, client, number, earlier));
     },
     toRequest: ({ input }) => callAuthored('the workload', () => workload.toRequest(input)),
@@ -313,11 +314,23 @@ export function drawOperation<Settings, Q, A>(
   { settings, nodes, workload: { clients, operationsPerClient } }: Scenario<Settings>,
   client: Pick<Client, 'number' | 'stream'>,
   number: number,
-  earlier: readonly Operation<unknown, A>[],
+  earlierOperations: () => readonly Operation<unknown, A>[],
 ): unknown {
+  // Few workloads read the list, and it grows with each operation.
+  let earlier: readonly Operation<unknown, A>[] | undefined;
   const below = (n: number, salt: number): number => drawBelow(client.stream, n, number, 16 + salt);
   const isExtra = number > operationsPerClient || (clients > 0 && client.number > clients);
   return callAuthored('clients.ask', () =>
-    workload.next({ client: client.number, number, below, settings, nodes, earlier, isExtra }),
+    workload.next({
+      client: client.number,
+      number,
+      below,
+      settings,
+      nodes,
+      get earlier() {
+        return (earlier ??= earlierOperations());
+      },
+      isExtra,
+    }),
   );
 }

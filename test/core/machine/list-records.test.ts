@@ -9,10 +9,11 @@ import {
   type StorageChange,
 } from '../../../core/index.js';
 import { withListsByEntry } from '../../../core/machine/list-layout.js';
-import { joinLists } from '../../../core/machine/list-records.js';
+import { joinLists, writeList } from '../../../core/machine/list-records.js';
 
 type Edit = (state: { log: unknown[] }) => unknown;
 const TURN = { now: { monotonic: monotonicMs(0), wall: wallMs(0) }, entropy: 1 };
+const FIELD = { key: 'keeper.log', field: 'log' };
 const numbers = (length: number) => Array.from({ length }, (_, i) => i);
 const recordsOf = (disk: Map<string, unknown>) =>
   [...disk].map(([key, value]) => ({ key, value })).sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -85,6 +86,43 @@ it.each<[string, Edit, number]>([
 
   expect(numbers(50).reduce((sum) => sum + node.edit(edit), 0)).toBeLessThanOrEqual(50 * records);
   expect(start(disk).log()).toEqual(node.log());
+});
+
+it('a step reads the places only of the entries that it changes', () => {
+  const entries = numbers(500);
+  const places = writeList([], FIELD, { entries: [], places: [] }, entries);
+  let reads = 0;
+  const counted = new Proxy(places, {
+    get: (list, name) =>
+      name === Symbol.iterator ? () => list.values() : ((reads += 1), Reflect.get(list, name) as unknown),
+  });
+
+  writeList([], FIELD, { entries, places: counted }, [...entries.with(100, -1), 500]);
+
+  expect(reads).toBeLessThan(5);
+});
+
+it('a long list is written as its copy is', () => {
+  const splice = fc.tuple(fc.nat(90), fc.nat(3), fc.array(fc.nat(5), { maxLength: 3 }));
+  fc.assert(
+    fc.property(fc.array(fc.array(splice, { maxLength: 3 })), (turns) => {
+      let entries = numbers(80).map((number) => [number % 7]);
+      let places = writeList([], FIELD, { entries: [], places: [] }, entries);
+      for (const splices of turns) {
+        const after = splices.reduce(
+          (list, [at, count, items]) => list.toSpliced(at, count, ...items.map((item) => [item])),
+          entries,
+        );
+        const [ofShared, ofCopy]: [StorageChange<unknown>[], StorageChange<unknown>[]] = [[], []];
+
+        const copied = writeList(ofCopy, FIELD, { entries, places }, structuredClone(after));
+        places = writeList(ofShared, FIELD, { entries, places }, after);
+
+        expect([ofShared, places]).toEqual([ofCopy, copied]);
+        entries = after;
+      }
+    }),
+  );
 });
 
 it('a list that a release stored whole opens, and converts in each direction', () => {

@@ -60,6 +60,37 @@ export const LARGE_INPUT: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/check/linearizability/text-model.ts', '!seen.has(input.text)', '!answers.has(input.text)'),
     ),
   ],
+  'test/core/data/list-changes.test.ts': [
+    bug(
+      'changes-of-another-list',
+      'a list gets the changes since another predecessor',
+      edit('core/data/list-changes.ts', 'known?.before === before', 'known !== undefined'),
+    ),
+  ],
+  'test/core/machine/list-records.test.ts': [
+    bug(
+      'each-entry-is-placed',
+      'a step looks at each entry of a durable list',
+      edit('core/machine/list-records.ts', 'if (old === at) {', 'if (old < 0) {'),
+    ),
+    bug(
+      'moved-entry-stays',
+      'an entry that makes room keeps its old record too',
+      edit('core/machine/list-records.ts', 'if (places[i] !== 0) vacated', 'if (i < 0) vacated'),
+    ),
+  ],
+  'test/sim/system/freeze.test.ts': [
+    bug(
+      'replaced-item-not-frozen',
+      'an item that replaces another in a long list can be changed in place',
+      edit('sim/system/freeze.ts', 'of changed ?? []', 'of [] as number[]'),
+    ),
+    bug(
+      'unfrozen-state-is-trusted',
+      'the parts of a state that was never frozen are skipped',
+      edit('sim/system/freeze.ts', ' && Object.isFrozen(before)', ''),
+    ),
+  ],
   'test/sim/check/history-files/read.test.ts': [
     bug(
       'line-of-each-operation',

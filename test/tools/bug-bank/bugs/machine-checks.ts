@@ -43,7 +43,7 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'field-written-by-identity',
       'a copy of a constant in a durable field is written again',
-      edit('core/machine/actor-records.ts', 'isSameData(was, is)', 'Object.is(was, is)'),
+      edit('core/machine/actor-records.ts', 'isSameField(was, is)', 'Object.is(was, is)'),
     ),
     bug(
       'actor-written-by-identity',

@@ -448,12 +448,12 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'list-written-whole',
       'a durable list is written whole',
-      edit('core/machine/list-records.ts', 'kept[at++] = places[old++] as number', 'kept[at++] = 0 * old++'),
+      edit('core/machine/list-records.ts', 'hasBoth ? nextMatch(', 'false ? nextMatch('),
     ),
     bug(
       'list-entry-stays',
       'a removed entry of a durable list stays on the disk',
-      edit('core/machine/list-records.ts', 'places[at] !== place', 'false'),
+      edit('core/machine/list-records.ts', '!taken.has(place)', 'false'),
     ),
     bug(
       'entries-matched-by-identity',
