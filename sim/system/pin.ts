@@ -6,7 +6,7 @@
 import type { Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
 import { rulesIn, withoutRules } from '../scenario/timed-rules.js';
 import type { RunListener } from './run-listener.js';
-import { runListened } from './run.js';
+import { runListened, type Report } from './run.js';
 import type { System } from './system.js';
 
 /**
@@ -18,13 +18,34 @@ export function pinFaults<Settings, S, M, Q, A, D>(
   scenario: Scenario<Settings>,
 ): Scenario<Settings> {
   if (rulesIn(scenario.faults).length === 0) return scenario;
-  const drawn: Fault[] = [];
-  const injected: Fault[] = [];
-  listen(system, scenario, {
+  return runAndPin(system, scenario).pinned;
+}
+
+/**
+ * Runs a scenario once, for both its report and `pinFaults`. If the run throws, `report` does. The pinned scenario then has what was
+ * drawn before the exception, so it throws the same one.
+ */
+export function runAndPin<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario: Scenario<Settings>,
+): { readonly pinned: Scenario<Settings>; readonly report: () => Report } {
+  let [drawn, injected]: [Fault[], Fault[]] = [[], []];
+  const listener: RunListener<S, M, Q, A, D> = {
+    // A time limit may begin the run again.
+    begun: () => void ([drawn, injected] = [[], []]),
     faultDrawn: (fault) => void drawn.push(fault),
     faultInjected: (fault) => void injected.push(fault),
-  });
-  return withDrawnFaults(scenario, drawn, injected);
+  };
+  let report: () => Report;
+  try {
+    const ended = runListened(system, scenario, { listeners: [listener], mayRestart: true });
+    report = () => ended;
+  } catch (error) {
+    report = () => {
+      throw error;
+    };
+  }
+  return { pinned: withDrawnFaults(scenario, drawn, injected), report };
 }
 
 /** As `pinFaults`, for a caller that has already collected the faults of a run. */

@@ -4,15 +4,14 @@ import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError } from 'commander';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { scenarioJsonSchema } from '../../../sim/scenario/schema.js';
-import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
+import { withRecheck } from '../../../sim/sweep/determinism.js';
 import { linesOfRun } from '../../../sim/sweep/evidence.js';
 import { failureOfSeed, type SeedResult, type Shard, type SweepFailure } from '../../../sim/sweep/report.js';
-import { formOf } from '../../../sim/system/form-of.js';
 import { warningLines } from '../../../sim/system/outcome.js';
-import { pinFaults } from '../../../sim/system/pin.js';
+import { runAndPin } from '../../../sim/system/pin.js';
 import { withWholeLimit } from '../../../sim/system/repetition.js';
 import { systemsOf } from '../../../sim/system/rules.js';
-import { runSystem, type Report } from '../../../sim/system/run.js';
+import type { Report } from '../../../sim/system/run.js';
 import { inOwnTask } from '../../adapter/support/own-task.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments } from '../shared/refuse.js';
@@ -230,16 +229,13 @@ async function runOne(flags: SimFlags, command: Command): Promise<number> {
     flags.scenario === undefined
       ? await inOwnTask(() => scenarioOfSeed(system, flags.seed ?? 0))
       : withWholeLimit(readScenario(flags.scenario, system, command, flags.variant));
-  // A plain run comes first, because only that has the time limit that detects an endless step. The later runs then get a time
-  // limit for each step.
-  if (formOf(system).running.timeLimit !== undefined && (flags.save ?? flags.trace) !== undefined)
-    await inOwnTask(() => runSystem(system, drawn));
-  // The saved scenario lists the faults that were injected at steps.
-  const scenario =
-    (flags.save ?? flags.trace) === undefined ? drawn : await inOwnTask(() => pinFaults(system, drawn));
-  if (flags.save !== undefined) writeScenario(flags.save, scenario);
   const startedAt = performance.now();
-  const result = await inOwnTask(() => runOnceOrTwice(system, scenario, flags.recheck));
+  // This run comes before that of the trace, because only it has the time limit that detects an endless step.
+  const { pinned, report: reportOfRun } = await inOwnTask(() => runAndPin(system, drawn));
+  // The saved scenario lists the faults that were injected at steps.
+  const scenario = (flags.save ?? flags.trace) === undefined ? drawn : pinned;
+  if (flags.save !== undefined) writeScenario(flags.save, scenario);
+  const result = await inOwnTask(() => withRecheck(system, drawn, reportOfRun(), flags.recheck));
   const realMs = Math.round(performance.now() - startedAt);
   const traceFile = flags.trace;
   const trace =

@@ -107,6 +107,16 @@ describe('wavetank sim', () => {
     expect(bySeed).toMatchObject({ verdict: 'valid', failures: [] });
   });
 
+  it('runs a seed once more for its trace, and not for its saved scenario', async () => {
+    const file = writeSystem('sound');
+    writeFileSync(file, readFileSync(file, 'utf8').replace('judge: () => (', "judge: () => (console.error('judged'), "));
+    const flags = ['--seed', '3', '--recheck', '0', '--save', 'run.json', '--trace', 'run.jsonl'];
+
+    const { errors } = await wavetank('sim', '--system', file, ...flags);
+
+    expect(errors.match(/judged/g)).toHaveLength(2);
+  });
+
   it('refuses a scenario that is wrong, and says where', async () => {
     const file = join(folder, 'wrong.json');
     writeFileSync(file, JSON.stringify({ ...scenarioOf('all', 7), nodes: 'three' }));
