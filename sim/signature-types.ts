@@ -30,7 +30,8 @@ export type {
   DescribedOperation,
 } from './check/linearizability/counterexample.js';
 export type { Contradiction, Hint } from './check/linearizability/model.js';
-export type { RegisterInput, RegisterOutput, RegisterState } from './check/linearizability/register-model.js';
+export type { RegisterState } from './check/linearizability/register-model.js';
+export type { RegisterInput, RegisterOutput } from './check/linearizability/register-operations.js';
 export type { ConflictRow } from './check/linearizability/report.js';
 export type { ExploreVerdict, Progress } from './explore/explore.js';
 export type {

@@ -9,13 +9,13 @@
 import { finding, type Finding } from '../../system/findings/finding.js';
 import type { Operation } from '../linearizability/history.js';
 import type { Model } from '../linearizability/model.js';
+import type { RegisterState } from '../linearizability/register-model.js';
 import type {
   CasRegisterInput,
   CasRegisterOutput,
   RegisterInput,
   RegisterOutput,
-  RegisterState,
-} from '../linearizability/register-model.js';
+} from '../linearizability/register-operations.js';
 import type { TextInput, TextOutput } from '../linearizability/text-model.js';
 import { textsOf } from '../note.js';
 import { readEdn } from './edn.js';

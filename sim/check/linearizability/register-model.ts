@@ -4,25 +4,18 @@
 import type { Operation } from './history.js';
 import type { Decision, Hint, Model } from './model.js';
 import { quote } from './picture.js';
+import type {
+  CasRegisterInput,
+  CasRegisterOutput,
+  RegisterInput,
+  RegisterOutput,
+} from './register-operations.js';
 import { sortRegister } from './register-sort.js';
 
 /** The state of `registerModel`. */
 export interface RegisterState {
   readonly value: string | null;
 }
-
-/** The input of an operation of `registerModel`. */
-export type RegisterInput =
-  { readonly type: 'read' } | { readonly type: 'write'; readonly value: string | null };
-/** The output of an operation of `registerModel`. */
-export type RegisterOutput =
-  { readonly type: 'read'; readonly value: string | null } | { readonly type: 'written' };
-
-export type CasRegisterInput =
-  | RegisterInput
-  | { readonly type: 'compareAndSet'; readonly from: string | null; readonly to: string | null };
-/** The output of an operation on a register with compare-and-set. `failed` means that the value was not `from`, and nothing changed. */
-export type CasRegisterOutput = RegisterOutput | { readonly type: 'swapped' } | { readonly type: 'failed' };
 
 export const casRegisterModel: Model<RegisterState, CasRegisterInput, CasRegisterOutput> = {
   initial: { value: null },

@@ -8,7 +8,7 @@
  */
 import { inInvocationOrder, type Operation } from './history.js';
 import type { Contradiction, Decision } from './model.js';
-import type { CasRegisterInput, CasRegisterOutput } from './register-model.js';
+import type { CasRegisterInput, CasRegisterOutput } from './register-operations.js';
 
 type Value = string | null;
 type Call = Operation<CasRegisterInput, CasRegisterOutput>;

@@ -2,7 +2,7 @@
 
 import type { MicroOperation } from '../../check/isolation/history.js';
 import type { Operation } from '../../check/linearizability/history.js';
-import type { CasRegisterInput, CasRegisterOutput } from '../../check/linearizability/register-model.js';
+import type { CasRegisterInput, CasRegisterOutput } from '../../check/linearizability/register-operations.js';
 import type { LockAnswer, LockRequest } from '../../check/locks/history.js';
 
 /** The input and the output of each kind of call. */

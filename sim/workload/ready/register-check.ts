@@ -9,11 +9,8 @@
 
 import { checkLinearizable, type CheckResult } from '../../check/linearizability/check.js';
 import type { Operation } from '../../check/linearizability/history.js';
-import {
-  casRegisterModel,
-  type CasRegisterInput,
-  type CasRegisterOutput,
-} from '../../check/linearizability/register-model.js';
+import { casRegisterModel } from '../../check/linearizability/register-model.js';
+import type { CasRegisterInput, CasRegisterOutput } from '../../check/linearizability/register-operations.js';
 import { firstOf, name, succeeded, unwritten, type Violation } from './judgement.js';
 import type { Call, Update } from './mapping.js';
 

@@ -62,9 +62,10 @@ describe('wavetank check', () => {
   });
 
   it('ends with 3 when the steps run out', () => {
-    const writes = Array.from({ length: 12 }, (_, process) => `${process} :invoke :write ${process}\n`).join(
-      '',
-    );
+    const writes = Array.from(
+      { length: 12 },
+      (_, process) => `${process} :invoke :write ${process % 4}\n`,
+    ).join('');
     const reads = '20 :invoke :read nil\n20 :ok :read 3\n20 :invoke :read nil\n20 :ok :read 99\n';
 
     const { exitCode, output } = check([

@@ -109,7 +109,10 @@ describe('wavetank sim', () => {
 
   it('runs a seed once more for its trace, and not for its saved scenario', async () => {
     const file = writeSystem('sound');
-    writeFileSync(file, readFileSync(file, 'utf8').replace('judge: () => (', "judge: () => (console.error('judged'), "));
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8').replace('judge: () => (', "judge: () => (console.error('judged'), "),
+    );
     const flags = ['--seed', '3', '--recheck', '0', '--save', 'run.json', '--trace', 'run.jsonl'];
 
     const { errors } = await wavetank('sim', '--system', file, ...flags);

@@ -6,14 +6,13 @@ import type {
   KeyValueInput,
   KeyValueOutput,
 } from '../../../../sim/check/linearizability/key-value-operations.js';
-import {
-  casRegisterModel,
-  registerModel,
-  type CasRegisterInput,
-  type CasRegisterOutput,
-  type RegisterInput,
-  type RegisterOutput,
-} from '../../../../sim/check/linearizability/register-model.js';
+import { casRegisterModel, registerModel } from '../../../../sim/check/linearizability/register-model.js';
+import type {
+  CasRegisterInput,
+  CasRegisterOutput,
+  RegisterInput,
+  RegisterOutput,
+} from '../../../../sim/check/linearizability/register-operations.js';
 import {
   deleted,
   get,

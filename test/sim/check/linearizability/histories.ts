@@ -9,7 +9,7 @@ import type {
 import type {
   CasRegisterInput,
   CasRegisterOutput,
-} from '../../../../sim/check/linearizability/register-model.js';
+} from '../../../../sim/check/linearizability/register-operations.js';
 
 export type KeyValueOperation = Operation<KeyValueInput, KeyValueOutput>;
 export type CasOperation = Operation<CasRegisterInput, CasRegisterOutput>;

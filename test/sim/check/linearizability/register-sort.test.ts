@@ -2,11 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { judgeHistory } from '../../../../sim/check/history-files/judge.js';
 import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
-import {
-  casRegisterModel,
-  type CasRegisterInput,
-  type CasRegisterOutput,
-} from '../../../../sim/check/linearizability/register-model.js';
+import { casRegisterModel } from '../../../../sim/check/linearizability/register-model.js';
+import type {
+  CasRegisterInput,
+  CasRegisterOutput,
+} from '../../../../sim/check/linearizability/register-operations.js';
 import type { sortRegister } from '../../../../sim/check/linearizability/register-sort.js';
 import { explainCounterexample } from '../../../../sim/check/linearizability/report.js';
 import { drawCounterexample } from '../../../../sim/check/linearizability/svg.js';

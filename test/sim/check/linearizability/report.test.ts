@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
 import { keyValueModel } from '../../../../sim/check/linearizability/key-value-model.js';
-import {
-  registerModel,
-  type RegisterInput,
-  type RegisterOutput,
-} from '../../../../sim/check/linearizability/register-model.js';
+import { registerModel } from '../../../../sim/check/linearizability/register-model.js';
+import type {
+  RegisterInput,
+  RegisterOutput,
+} from '../../../../sim/check/linearizability/register-operations.js';
 import { explainCounterexample } from '../../../../sim/check/linearizability/report.js';
 import { get, got, history, kv, set, wasSet } from './histories.js';
 
