@@ -30,9 +30,13 @@ export type Form = Placed &
 export function fieldOf(form: Form, name: string): Form | undefined {
   const map = untagged(form);
   if (map.type !== 'map') return undefined;
-  for (const [key, value] of map.entries) if (nameOf(key) === name) return value;
-  for (const [key, value] of map.entries) if (wordOf(key) === name) return value;
-  return undefined;
+  let inOtherCase: Form | undefined;
+  for (const entry of map.entries) {
+    const written = nameOf(entry[0]);
+    if (written === name) return entry[1];
+    if (written?.length === name.length && written.toLowerCase() === name) inOtherCase ??= entry[1];
+  }
+  return inOtherCase;
 }
 
 /** The text of a keyword, a symbol or a string in lower case, for matching standard names such as `:ok` or `:read`. */
@@ -67,8 +71,19 @@ export function untagged(form: Form): Form {
 /** A safe integer, or undefined. */
 export function integerOf(form: Form): number | undefined {
   if (form.type !== 'number') return undefined;
-  const value = Number(form.text);
+  const value = form.text.length < 16 ? (digitsOf(form.text) ?? Number(form.text)) : Number(form.text);
   return Number.isSafeInteger(value) ? value : undefined;
+}
+
+/** The number, if the text has only digits. This is several times as fast as `Number`. */
+function digitsOf(text: string): number | undefined {
+  let value = 0;
+  for (let at = 0; at < text.length; at++) {
+    const digit = text.charCodeAt(at) - 0x30;
+    if (digit < 0 || digit > 9) return undefined;
+    value = 10 * value + digit;
+  }
+  return value;
 }
 
 /**

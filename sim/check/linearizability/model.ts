@@ -37,7 +37,14 @@ export interface Model<S extends NonNullable<unknown>, I, O> {
    * easier to understand than a failed search.
    */
   contradiction?(operations: readonly Operation<I, O>[]): Contradiction<I, O> | undefined;
+  /** Judges one key without a search, or returns undefined if it cannot. The checker verifies a returned order. @internal */
+  decide?(operations: readonly Operation<I, O>[]): Decision<I, O> | undefined;
 }
+
+/** A legal order of one key's operations, or the proof that there is none. */
+export type Decision<I, O> =
+  | { readonly order: readonly Operation<I, O>[]; readonly contradiction?: undefined }
+  | { readonly order?: undefined; readonly contradiction: Contradiction<I, O> };
 
 /** Operations that no order can explain, and the reason. */
 export interface Contradiction<I, O> {
@@ -55,4 +62,6 @@ export interface Hint<O> {
    * only the earliest is tried. `undefined` means that the operation is like no other.
    */
   readonly likeness: string | undefined;
+  /** True only when every legal order stays legal without the operation. Then it is left out. @internal */
+  readonly isNeedless?: boolean;
 }

@@ -9,11 +9,8 @@
 
 import { checkLinearizable, type CheckResult } from '../../check/linearizability/check.js';
 import type { Operation } from '../../check/linearizability/history.js';
-import {
-  casRegisterModel,
-  type CasRegisterInput,
-  type CasRegisterOutput,
-} from '../../check/linearizability/register-model.js';
+import { casRegisterModel } from '../../check/linearizability/register-model.js';
+import type { CasRegisterInput, CasRegisterOutput } from '../../check/linearizability/register-operations.js';
 import { firstOf, name, succeeded, unwritten, type Violation } from './judgement.js';
 import type { Call, Update } from './mapping.js';
 
@@ -121,12 +118,12 @@ function search(calls: readonly RegisterCall[]): Found | 'unknown' {
     else legal = middle;
   }
   const wrong = answers[illegal] as RegisterCall;
-  const { lastPlaced = [], blocked = [] } = checked.counterexample ?? {};
-  const shown = new Set(
-    [...lastPlaced.slice(-4), ...blocked.filter(({ operation }) => operation.answeredAt !== undefined)].map(
-      ({ operation }) => operation.id,
-    ),
-  );
+  const { lastPlaced = [], blocked = [], contradiction } = checked.counterexample ?? {};
+  const deadEnd = [
+    ...lastPlaced.slice(-4),
+    ...blocked.filter(({ operation }) => operation.answeredAt !== undefined),
+  ];
+  const shown = new Set((contradiction?.operations ?? deadEnd).map(({ operation }) => operation.id));
   return {
     property: PROPERTY,
     wrong,

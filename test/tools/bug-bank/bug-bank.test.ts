@@ -18,6 +18,7 @@ import { PAGE_FILES } from './bugs/page-files.js';
 import { SEARCH } from './bugs/search.js';
 import { GROUPS } from './bugs/groups.js';
 import { GUESSES } from './bugs/guesses.js';
+import { LARGE_INPUT } from './bugs/large-input.js';
 import { LASTING } from './bugs/lasting.js';
 import { LIVE_PAGE } from './bugs/live-page.js';
 import { MIGRATIONS } from './bugs/migrations.js';
@@ -79,6 +80,7 @@ const ALL = [
     GUESSES,
     PAGE_FILES,
     SEARCH,
+    LARGE_INPUT,
     LASTING,
     LIVE_PAGE,
     MACHINE_CHECKS,
