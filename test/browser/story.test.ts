@@ -242,3 +242,12 @@ it('Escape closes a menu, and the theme outlasts a reload', async () => {
   await visit(page, SIMULATED);
   expect(await page.evaluate(() => document.documentElement.style.colorScheme)).toBe('dark');
 });
+
+it('a lesson says when it is too late for its goal, and the start takes that back', async () => {
+  await visit(page, `${PAGE_URL}#lesson=two-phase-commit&us=3000000`);
+  expect(await panel(page, 'Lesson').innerText()).toContain('Too late.');
+
+  await click(page, 'Back to the start');
+
+  expect(await panel(page, 'Lesson').innerText()).not.toContain('Too late.');
+});

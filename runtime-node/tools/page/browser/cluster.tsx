@@ -249,6 +249,12 @@ function Logs({ nodes }: { readonly nodes: readonly NodePicture[] }): VNode {
     .slice(-longest);
   const cell = ({ log }: NodePicture, index: number): VNode | undefined => {
     const entry = log.find((one) => one.index === index);
+    if (index < (log[0]?.index ?? 0))
+      return (
+        <span class="faint" title="in a snapshot, or before the shown entries">
+          …
+        </span>
+      );
     if (entry === undefined) return undefined;
     const { term, isCommitted, about } = entry;
     const text = `term ${term}, ${isCommitted ? 'committed' : 'not known to be committed'}, ${about}`;
@@ -270,9 +276,7 @@ function Logs({ nodes }: { readonly nodes: readonly NodePicture[] }): VNode {
         head={['log', ...indexes.map(String)]}
         rows={nodes.map((node) => [node.node, ...indexes.map((index) => cell(node, index))])}
       />
-      <p class="faint">
-        Terms of entries. Filled: committed. Empty: not in the log, or already in a snapshot.
-      </p>
+      <p class="faint">Terms of entries. Filled: committed.</p>
     </div>
   );
 }
