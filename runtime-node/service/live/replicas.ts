@@ -5,9 +5,9 @@ import { votersOf } from '../../../core/raft/configuration.js';
 import type { RaftState } from '../../../core/raft/state.js';
 import type { LiveMember, LivePartition } from '../../../sim/live/report.js';
 import type { HealthReport } from '../../adapter/host/node-health.js';
-import type { Transport } from '../../adapter/transport/transport.js';
+import type { PeerLinks } from '../../adapter/transport/peer-links.js';
 
-export type Links = Pick<Transport<unknown>, 'helloOf'>;
+export type Links = Pick<PeerLinks, 'helloOf'>;
 
 /** The transport has heartbeats between all nodes, also between two followers, which send each other no messages of Raft. */
 export function conditionOf(

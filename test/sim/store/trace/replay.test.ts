@@ -87,7 +87,7 @@ describe('a recorded run', () => {
   });
 
   it('is read back as it was written', () => {
-    expect(trace.header).toEqual(HEADER);
+    expect(trace.header).toEqual({ ...HEADER, lineCount: lines.length });
     expect(trace.lines).toEqual(lines);
   });
 
