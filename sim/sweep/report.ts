@@ -423,12 +423,14 @@ export function seedsDone({ verdicts }: SweepReport): number {
 export const MANY_SEEDS = 10_000;
 
 /** The goals of a system, for the plan of its sweep. */
-export function goalsOf({ sometimes, rareGoals = [] }: AnySystem): Pick<SweepReport, 'sometimes'> {
+export function goalsOf(system: AnySystem): Pick<SweepReport, 'sometimes'> {
+  const { sometimes, rareGoals = [] } = system;
   return { sometimes, ...(rareGoals.length > 0 && { rareGoals }) };
 }
 
 /** The first seed that must look for the rare goals, which is costly. @param seeds undefined for a sweep that ends by its time. */
-export function firstSeedForRareGoals({ rareGoals = [] }: AnySystem, from: number, seeds?: number): number {
+export function firstSeedForRareGoals(system: AnySystem, from: number, seeds?: number): number {
+  const { rareGoals = [] } = system;
   if (rareGoals.length === 0 || (seeds ?? Infinity) < MANY_SEEDS) return Infinity;
   // Most sweeps that end by their time are far shorter.
   return seeds === undefined ? from + MANY_SEEDS / 20 : from;
