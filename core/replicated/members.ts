@@ -61,12 +61,14 @@ export function describeMembers(work: Work, { roster, rosterVersion }: Replica):
     const member = memberAt(work, listed.node) ?? nodeOf(listed.node);
     const match = member === self ? log.lastIndex : peers[placeOf(peers, member)]?.match;
     const heardAt = member === self ? now.monotonic : state.heard[listed.node]?.at;
+    const isAlive = heardAt !== undefined && isMember(config, member) && hasHeardFrom(group, member);
     return {
       ...listed,
       votes: hasVote(config, member),
-      isAlive: heardAt !== undefined && isMember(config, member) && hasHeardFrom(group, member),
+      isAlive,
       heardMsAgo: heardAt === undefined ? null : now.monotonic - heardAt,
-      lag: match === undefined ? null : log.lastIndex - match,
+      // A new leader does not know how many entries a silent member has.
+      lag: match === undefined || (match === 0 && !isAlive) ? null : log.lastIndex - match,
     };
   });
   const isSettled =

@@ -342,18 +342,22 @@ function describeMember(
   let learnsIn = 0;
   let lag: number | undefined;
   let lagGroup: GroupId | undefined;
+  let hasConfirmed = true;
   for (const [group, { leader, report }] of led) {
     if (leader === node) leads += 1;
     if (report.voters.includes(node)) votesIn += 1;
     if (report.learners.includes(node)) learnsIn += 1;
     if (memberOf(membersOf(group), node) === undefined) continue;
     const behind = leader === node ? 0 : lagIn(report, node);
+    hasConfirmed &&= behind < report.lastIndex;
     if (lag === undefined || behind > lag) {
       lag = behind;
       lagGroup = group;
     }
   }
   const alive = surveys.some((survey) => survey.node === node);
+  // A new leader does not know how many entries a silent member has.
+  const isLagKnown = alive || hasConfirmed;
   return {
     ...member,
     node: nodeOfMember(node),
@@ -362,8 +366,8 @@ function describeMember(
     leads,
     votesIn,
     learnsIn,
-    lag,
-    lagGroup,
+    lag: isLagKnown ? lag : undefined,
+    lagGroup: isLagKnown ? lagGroup : undefined,
   };
 }
 

@@ -66,8 +66,7 @@ export function membersCommand(): Command {
     .addHelpText(
       'after',
       `
-"behind" is the most log entries that a member has not confirmed to the present leader of a partition.
-The meta partition (0) holds the list itself.
+"behind" is the most log entries that a member lacks in any partition. The meta partition (0) holds the list itself.
 ${EXIT_CODES}
 
 Examples:

@@ -119,6 +119,19 @@ describe('members', () => {
     expect(report).toMatchObject({ groups: 3, leaderless: [], unsettled: [] });
   });
 
+  it('have no known lag while they are silent and a new leader has not heard them', () => {
+    const cluster = startGrowing(3);
+    const lost = cluster.leader(1).id;
+    const without: Filter = ({ from, to }) => from !== lost && to !== lost;
+    cluster.pass(5000, without);
+
+    const { report } = ask(cluster, otherThan(cluster, lost), { type: 'ListMembers' }, without);
+
+    expect(report?.members.map(({ lag }) => lag)).toEqual(
+      [1, 2, 3].map((node) => (node === lost ? undefined : 0)),
+    );
+  });
+
   it('that join are learners first, and vote in every group once they are caught up', () => {
     const cluster = startGrowing(3, [4]);
     cluster.ask(1, 1, set('k', 'v'));

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { done, handCluster, type Cluster } from './cluster.js';
+import { done, handCluster, isolate, type Cluster } from './cluster.js';
 
 function slowDown(cluster: Cluster, node: number): void {
   cluster.delays = (from, to) => [from === node || to === node ? 150 : 0];
@@ -31,6 +31,18 @@ it('a node that was slow leads for a moment if an operator asks, and hands back'
 
   expect(meanwhile).toBe(2);
   expect(cluster.leader()).not.toBe(2);
+});
+
+it('a new leader does not know the lag of a silent member', () => {
+  const cluster = handCluster();
+  isolate(cluster, 1);
+  cluster.run(5_000);
+
+  const leader = [2, 3].find((node) => cluster.state(node).raft.role === 'leader');
+
+  expect(cluster.ask({ members: true }, leader)).toMatchObject({
+    members: [{ lag: null }, { lag: 0 }, { lag: 0 }],
+  });
 });
 
 it('an overloaded leader stays', () => {

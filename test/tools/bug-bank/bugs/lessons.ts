@@ -1,4 +1,4 @@
-/** Mistakes in the goals of lessons, and in what the page claims of a run. Each is listed under the test that finds it. */
+/** Mistakes in the goals of lessons, and in what the page and `members` claim. Each is listed under the test that finds it. */
 
 import { bugsOf, edit, type Bug } from './bug.js';
 
@@ -34,6 +34,20 @@ export const LESSONS: Readonly<Record<string, readonly Bug[]>> = {
       'piece-taken-by-first-item',
       'an export takes a known piece although a later item has changed',
       edit('sim/page/export/value-pool.ts', 'Object.is(item, items[at + i])', 'true'),
+    ),
+  ],
+  'test/core/node/membership.test.ts': [
+    bug(
+      'silent-member-lacks-all',
+      "a new leader gives its whole log as a silent member's lag",
+      edit('core/actors/membership/admin-rules.ts', 'alive || hasConfirmed', 'true'),
+    ),
+  ],
+  'test/core/replicated/node-health.test.ts': [
+    bug(
+      'silent-replica-lacks-all',
+      "a service's new leader gives its whole log as a silent member's lag",
+      edit('core/replicated/members.ts', '(match === 0 && !isAlive)', 'false'),
     ),
   ],
   'test/sim/story/report.test.ts': [
