@@ -2,6 +2,7 @@
 
 import { allPartitions, changesOf, isReady } from '../live/changes.js';
 import type { LiveMember, LiveReport } from '../live/report.js';
+import { timeOfDay } from '../live/time-of-day.js';
 import { OF_NODES } from '../scenario/wording.js';
 import type { Mark, NodePicture } from './protocol.js';
 import { thinned } from './run-frame.js';
@@ -85,12 +86,6 @@ function msBetween(last: LiveReport, next: LiveReport): number {
 
 function titleOf({ system, node }: LiveReport): string {
   return `Live cluster${system.type === 'store' ? '' : ` of "${system.name}"`}, as node ${node} sees it`;
-}
-
-function timeOfDay(atMs: number): string {
-  return [(atMs / 3_600_000) % 24, (atMs / 60_000) % 60, (atMs / 1_000) % 60]
-    .map((count) => String(Math.floor(count)).padStart(2, '0'))
-    .join(':');
 }
 
 function pictureOf(member: LiveMember, live: LiveReport, group: number): NodePicture {

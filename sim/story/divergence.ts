@@ -1,6 +1,6 @@
 /**
- * Finds the step in which a variant (such as a planted bug) matters. In such a step the system without the variant, in the same state
- * and with the same input, does something else. Most of these steps are harmless, so a run that changes to the correct code there is the proof.
+ * Finds the step in which a variant (such as a planted bug) matters. The correct code does something else in many steps, and most
+ * of those are harmless. So we run the scenario again, and change to the correct code at such a step.
  */
 
 import type { Step } from '../../core/machine/machine.js';
@@ -16,7 +16,7 @@ import type { Observer } from '../world/state.js';
 export interface Divergence {
   /** The trace line of the step. */
   readonly n: number;
-  /** Whether the run passes with the correct code from this step on. It is the last such step. Otherwise it is the first that differs. */
+  /** True for the last step from which the correct code passes. If there is none, this is the first step that differs. */
   readonly isCause: boolean;
 }
 
@@ -48,8 +48,7 @@ export function followPlainSystem(system: AnySystem, scenario: Scenario, line: (
   const differing: number[] = [];
   const outcomeOf = ({ state, effects }: Step<unknown, unknown>): number => fingerprint([state, effects]);
   const compare = (step: Step<unknown, unknown>, take: () => Step<unknown, unknown> | undefined): void => {
-    if (!differsIn(take, (plain) => outcomeOf(plain ?? step) !== outcomeOf(step))) return;
-    differing.push(line());
+    if (!holds(() => outcomeOf(take() ?? step) === outcomeOf(step))) differing.push(line());
   };
   const passesIfCorrectFrom = (n: number): boolean => {
     let lines = 0;
@@ -64,10 +63,7 @@ export function followPlainSystem(system: AnySystem, scenario: Scenario, line: (
       };
     };
     const listeners = [{ started: count, stepped: count, crashed: count }];
-    return !differsIn(
-      () => runListened(system, scenario, { listeners, wrapMachine }),
-      ({ failure }) => failure !== undefined,
-    );
+    return holds(() => runListened(system, scenario, { listeners, wrapMachine }).failure === undefined);
   };
   return {
     divergence(hasFailed) {
@@ -87,12 +83,12 @@ export function followPlainSystem(system: AnySystem, scenario: Scenario, line: (
   };
 }
 
-/** The correct code may throw in a state that only the variant can reach. That counts as a difference. */
-function differsIn<Result>(take: () => Result, differs: (result: Result) => boolean): boolean {
+/** False if the condition throws. The correct code may throw in a state that only the variant can reach. */
+function holds(condition: () => boolean): boolean {
   try {
-    return differs(take());
+    return condition();
   } catch {
-    return true;
+    return false;
   }
 }
 

@@ -24,11 +24,8 @@ export function readPool(entries: readonly PoolEntry[]): {
     const entry = entryOf(pooled);
     if (entry === undefined) return pooled;
     const kept = isLong(entry) ? joined : values;
-    if (!kept.has(entry)) {
-      const value = read(entry);
-      if (joined.size >= MAX_JOINED) joined.delete(joined.keys().next().value as PoolEntry);
-      kept.set(entry, value);
-    }
+    if (!kept.has(entry)) kept.set(entry, read(entry));
+    if (joined.size > MAX_JOINED) joined.delete(joined.keys().next().value as PoolEntry);
     return kept.get(entry);
   }
 

@@ -2,17 +2,13 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { timeOfDay } from '../../../../sim/live/time-of-day.js';
 
 interface Asking {
   readonly isBusy: boolean;
   /** Runs one request at a time, so that a late answer cannot replace a newer one. A text that `work` returns is shown. */
   readonly run: (work: () => Promise<void | string>) => void;
   readonly outcome: VNode;
-}
-
-/** An answer stays on a page that goes on, so it says when it came. */
-export function timeOfDay(): string {
-  return `${new Date().toISOString().slice(11, 19)} UTC`;
 }
 
 export function useAsking(): Asking {
@@ -28,7 +24,7 @@ export function useAsking(): Asking {
       setResult({ isBusy: true });
       work().then(
         (done) => setResult(typeof done === 'string' ? { done } : {}),
-        (error: Error) => setResult({ error: `${timeOfDay()}: ${error.message}` }),
+        (error: Error) => setResult({ error: `${timeOfDay(Date.now())} UTC: ${error.message}` }),
       );
     },
     outcome: (

@@ -6,6 +6,7 @@ import { nodesInWords } from '../../../../core/machine/listed.js';
 import { describeEntityKey, isEntityKey } from '../../../../core/operations/entity-command.js';
 import { allPartitions, isReady } from '../../../../sim/live/changes.js';
 import type { LiveReport, LiveTable } from '../../../../sim/live/report.js';
+import { timeOfDay } from '../../../../sim/live/time-of-day.js';
 import { EntityPanel } from './entities.js';
 import { Panel, Table } from './parts.js';
 import { goToEnd, player } from './player.js';
@@ -180,9 +181,7 @@ export function LoadPanels({
         <Table
           title="Recent events"
           head={['UTC', 'level', 'event']}
-          rows={events
-            .toReversed()
-            .map(({ atMs, level, text }) => [new Date(atMs).toISOString().slice(11, 19), level, text])}
+          rows={events.toReversed().map(({ atMs, level, text }) => [timeOfDay(atMs), level, text])}
         />
       </Panel>
     </>

@@ -2,7 +2,8 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { timeOfDay, useAsking } from './asking.js';
+import { timeOfDay } from '../../../../sim/live/time-of-day.js';
+import { useAsking } from './asking.js';
 import { isJson, request } from './entity-requests.js';
 import { Choice, Lines, Panel } from './parts.js';
 
@@ -32,7 +33,7 @@ export function ReadPanel({ reads }: { readonly reads: readonly string[] }): VNo
     const text = JSON.stringify(value, null, 2) ?? 'undefined';
     const more = text.length - MAX_CHARS;
     setShown({
-      title: `${name} at ${timeOfDay()}`,
+      title: `${name} at ${timeOfDay(Date.now())} UTC`,
       text: more > 0 ? `${text.slice(0, MAX_CHARS)}\n… and ${more} more characters` : text,
     });
   }
