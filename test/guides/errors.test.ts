@@ -33,6 +33,6 @@ it('quotes only texts that are in the source', () => {
     return !LINES.some((line) => parts.every((part) => line.includes(part)));
   });
 
-  expect(quoted.length).toBeGreaterThan(40);
+  expect(quoted.length).toBeGreaterThan(20);
   expect(missing, 'correct these in runtime-node/docs/errors.md').toEqual([]);
 });

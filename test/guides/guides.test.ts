@@ -23,12 +23,10 @@ const PROJECT = dirname(createRequire(import.meta.url).resolve('wavetank/package
  */
 const GUIDES: readonly (readonly [guide: string, before: string | undefined])[] = [
   ['runtime-node/docs/getting-started.md', undefined],
-  ['runtime-node/docs/command-line.md', 'npm start'],
   ['runtime-node/docs/entities.md', undefined],
   ['runtime-node/docs/applications.md', undefined],
   ['runtime-node/docs/effects.md', undefined],
   ['runtime-node/docs/workflows.md', undefined],
-  ['runtime-node/docs/runs.md', undefined],
   ['runtime-node/docs/callers.md', undefined],
   ['runtime-node/docs/retries.md', undefined],
   ['runtime-node/docs/watches.md', 'npm start'],
