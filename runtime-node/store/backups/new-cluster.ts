@@ -24,6 +24,7 @@ import { decodeStored, encodeStored, encodeStoredPieces } from '../../../core/wi
 import { syncFolder } from '../../adapter/storage/files.js';
 import { openStorage, type StorageOptions } from '../../adapter/storage/open.js';
 import { codeOf, STILL_DURABLE } from '../../adapter/storage/trouble.js';
+import { makeIgnoredFolder } from '../../adapter/support/ignored-folder.js';
 import { StartRefused } from '../../adapter/support/start-refused.js';
 import { fileTrouble } from './folder-files.js';
 import '../../adapter/host/digests.js';
@@ -106,6 +107,8 @@ export async function writeFolders<Value>(
     only === undefined ? join(root, `node-${node}`) : root;
   await checkTarget(target);
   await buildAside(target, async (aside) => {
+    // Data folders must have no foreign file, so only the folder above them is kept out of git.
+    if (only === undefined) makeIgnoredFolder(aside);
     const opened: NodeFolder<Value>[] = [];
     try {
       for (const node of nodes)

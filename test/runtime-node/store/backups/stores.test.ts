@@ -237,6 +237,17 @@ it('a backup folder gets a .gitignore only if the store makes it, and does not l
 describe('a new cluster', () => {
   const plan = { cluster: 'test', partitions: 1, voters: [1, 2] };
 
+  it('has a .gitignore above its data folders, and in none of them', async () => {
+    const [all, one] = [await temporaryFolder(), await temporaryFolder()];
+
+    await writeNewCluster({ ...plan, target: all }, () => Promise.resolve());
+    await writeNewCluster({ ...plan, target: one, only: 1 }, () => Promise.resolve());
+
+    expect((await readdir(all)).sort()).toEqual(['.gitignore', 'node-1', 'node-2']);
+    expect(await readFile(join(all, '.gitignore'), 'utf8')).toMatch(/^\*$/m);
+    expect(await readdir(one)).not.toContain('.gitignore');
+  });
+
   it('leaves nothing when it fails', async () => {
     const folder = await temporaryFolder();
 

@@ -32,6 +32,17 @@ export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/adapter/support/ignored-folder.ts', '!existsSync(file)', 'false'),
     ),
   ],
+  'test/runtime-node/store/backups/stores.test.ts': [
+    bug(
+      'restored-folders-in-git',
+      'git commits the data of a restored or recovered cluster',
+      edit(
+        'runtime-node/store/backups/new-cluster.ts',
+        'if (only === undefined) makeIgnoredFolder(aside);',
+        'if (false) makeIgnoredFolder(aside);',
+      ),
+    ),
+  ],
   'test/runtime-node/adapter/support/known-values.test.ts': [
     bug(
       'escaped-piece-shown',
