@@ -3,6 +3,7 @@
 import type { LeaseOwner } from '../messages/to-consensus.js';
 import type { Named, Operation, SpecialReadMode, Work } from '../operations/command.js';
 import type { TransactionLockOperation, TransactionWrite } from '../operations/transaction-command.js';
+import { SetFlag } from '../operations/key-value-command.js';
 import { factsOf } from '../operations/operation-table.js';
 
 /** The actor that executes an operation on the leader. Reservations go to the sequences actor instead. */
@@ -38,6 +39,20 @@ export function mayExtend(operation: Work): boolean {
     return operation.operations.some((write) => write.operation && mayExtend(write.operation));
   if (operation.type === 'CommitAtOnce') return operation.writes.some(({ type }) => type === 'Extend');
   return operation.type === 'Extend' || operation.type === 'Settle';
+}
+
+/** Whether applying the operation may replace a version of a key without keeping it in the key's history. */
+export function mayReplace(operation: Work): boolean {
+  switch (operation.type) {
+    case 'Batch':
+      return operation.operations.some((write) => write.operation && mayReplace(write.operation));
+    case 'Set':
+      return (operation.flags & SetFlag.noRevision) !== 0;
+    case 'CommitAtOnce':
+      return operation.writes.some((write) => write.type === 'Set' && write.noRevision === true);
+    default:
+      return operation.type === 'Settle';
+  }
 }
 
 /**

@@ -4,7 +4,7 @@
  * timestamp. Neither needs the log.
  */
 
-import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
+import { isLater, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { groupId, revision, type GroupId } from '../machine/units.js';
 import type { KeyEntry, KeyVersion } from '../operations/entries.js';
 import { longestOf } from '../partition/locks.js';
@@ -12,7 +12,7 @@ import { waitCovering } from './lock-wait.js';
 import { hasRemovedAfter } from '../partition/dead/removed.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import type { LockEntry } from '../partition/lock-entry.js';
-import { revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
+import { isPlaceholder, revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';
 import { CLUSTER_VERSIONS, hasFeature, versionInUse } from '../versions/cluster-version.js';
 import type { KeyChange } from '../watches/change.js';
@@ -170,7 +170,7 @@ function* forEachVersion(
       : undefined;
   let isKept = false;
   function* visitKept(version: KeyVersion): Task<void> {
-    if (isLater(version.lastModified, images.at)) return;
+    if (isPlaceholder(version) || isLater(version.lastModified, images.at)) return;
     if (version.revision !== atCut?.revision) return yield* visit(version, after);
     if (isValueGone(version)) return;
     isKept = true;
@@ -246,8 +246,4 @@ function* captureSequences({ images, before, after, writer }: Capture): Task<voi
     if (isInEarlier) hasEarlier = yield* nextEntry(earlier);
     if (isInLater) hasLater = yield* nextEntry(later);
   }
-}
-
-function isLater(a: Timestamp, b: Timestamp): boolean {
-  return compareTimestamps(a, b) > 0;
 }

@@ -32,6 +32,10 @@ export function compareTimestamps(a: Timestamp, b: Timestamp): number {
   return a.wall - b.wall || a.counter - b.counter || a.node - b.node;
 }
 
+export function isLater(one: Timestamp, other: Timestamp): boolean {
+  return compareTimestamps(one, other) > 0;
+}
+
 /** The number of tags by which `nextName` distinguishes the runs (process starts) of a node. */
 export const RUN_TAGS = 1 << 20;
 

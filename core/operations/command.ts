@@ -145,6 +145,8 @@ export interface Command {
   readonly keepsExpiry?: true;
   /** If this command extends a key's time to live, that advances the partition's time, and the key records it as `extendedAt`. */
   readonly stampsExtension?: true;
+  /** A version that a write with `noRevision` replaces leaves a placeholder (`partition/mvcc/key-history.ts`). */
+  readonly leavesPlaceholder?: true;
   /** `stampedAt` may be far behind, so the keys that get a time to live from this command are undated (`KeyEntry.isUndated`). */
   readonly isUndated?: true;
   /** The times to live of the transactions that this command prepares count from it. Otherwise they count from the settling. */

@@ -27,7 +27,7 @@ export interface KeyEntry extends KeyVersion {
   readonly extendedAt?: Timestamp;
   /** The clock that gave `expires` may have been far behind, so only the time to live ends the key (`actors/key-dates.ts`). */
   readonly isUndated?: true;
-  /** Superseded versions, newest first, within the limits of `partition/key-entry.ts`, without those that a `noRevision` set replaced. */
+  /** Superseded versions, newest first, within the limits of `partition/key-entry.ts`, with one placeholder for each run that `noRevision` sets replaced. */
   readonly history: readonly KeyVersion[];
   /** The newest revision that was dropped, because of a limit or by the retention rules; absent for none. */
   readonly forgotten?: Revision;
@@ -76,7 +76,7 @@ export interface KeyVersion {
    * never visible.
    */
   readonly revisions?: number;
-  /** The version has expired, and retention has removed its value. */
+  /** The value is gone. Either retention has removed it after its expiry, or the version is a placeholder. */
   readonly isStripped?: true;
   /** The expiries that extensions have replaced, oldest first (`earlier-expiries.ts`); absent for none. */
   readonly earlierExpiries?: readonly EarlierExpiry[];

@@ -35,6 +35,7 @@ type Optional =
   | 'isUpgraded'
   | 'keepsExpiry'
   | 'stampsExtension'
+  | 'leavesPlaceholder'
   | 'isUndated'
   | 'startsLeases'
   | 'versionsPerBlock'
@@ -55,7 +56,14 @@ export interface Stamped
   extends
     Pick<
       Header,
-      'requestId' | 'basis' | 'stampedAt' | 'keepsExpiry' | 'stampsExtension' | 'isUndated' | 'startsLeases'
+      | 'requestId'
+      | 'basis'
+      | 'stampedAt'
+      | 'keepsExpiry'
+      | 'stampsExtension'
+      | 'leavesPlaceholder'
+      | 'isUndated'
+      | 'startsLeases'
     >,
     Pick<Named, 'take'> {
   readonly operation: Operation;

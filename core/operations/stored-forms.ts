@@ -71,6 +71,7 @@ export function entryOf(command: StoredCommand): LogEntry {
     isUpgraded,
     keepsExpiry,
     stampsExtension: command.stampsExtension,
+    leavesPlaceholder: command.leavesPlaceholder,
     isUndated: command.isUndated,
     startsLeases: command.startsLeases,
     versionsPerBlock: command.versionsPerBlock,

@@ -44,7 +44,7 @@ export function executeNamed(
 ): Change {
   const { index, entry, window, apart } = applying;
   assert(operation !== undefined, () => `entry ${index} executes a write that was put off`);
-  const { stampedAt, keepsExpiry, stampsExtension, isUndated, startsLeases } = entry;
+  const { stampedAt, keepsExpiry, stampsExtension, leavesPlaceholder, isUndated, startsLeases } = entry;
   const command = {
     requestId,
     basis,
@@ -52,6 +52,7 @@ export function executeNamed(
     operation,
     keepsExpiry,
     stampsExtension,
+    leavesPlaceholder,
     isUndated,
     startsLeases,
     take,

@@ -41,7 +41,15 @@ import { beforeExtension } from './earlier-expiries.js';
 import { NEVER_WRITTEN } from './key-entry.js';
 import type { AtHand } from './mvcc/archived-revisions.js';
 import { archiveVersions, closeArchive, openArchive, type NewVersion } from './mvcc/archiving.js';
-import { isLive, keptVersions, versionAt, versionOf, wasLive } from './mvcc/key-history.js';
+import {
+  isLive,
+  keptVersions,
+  remainsOfSet,
+  versionAt,
+  versionOf,
+  wasLive,
+  type Remains,
+} from './mvcc/key-history.js';
 import { mayChange } from './ranges/ownership.js';
 import { readPage } from './scan.js';
 import { intentOn } from './transactions/write-intents.js';
@@ -86,7 +94,7 @@ function setKey(
     }
     return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
   }
-  const keepsHistory = (operation.flags & SetFlag.noRevision) === 0;
+  const remains = remainsOfSet((operation.flags & SetFlag.noRevision) !== 0, command);
   const fresh = {
     value: keptValue(operation.value, index, apart.separateFrom),
     lastModified: nextStamp(contents, command.stampedAt),
@@ -95,7 +103,7 @@ function setKey(
   const version =
     current === undefined
       ? firstVersion(contents, fresh, life, apart)
-      : superseding(contents, current, keepsHistory, fresh, life, apart);
+      : superseding(contents, current, remains, fresh, life, apart);
   return withVersion(contents, operation.key, KeyValueCode.set, version, apart);
 }
 
@@ -111,7 +119,7 @@ function deleteKey(
   }
   if (isRefused(conditions, current)) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
   const fresh = { value: null, lastModified: nextStamp(contents, stampedAt), deleted: true };
-  const version = superseding(contents, current, true, fresh, FOR_EVER, apart);
+  const version = superseding(contents, current, 'version', fresh, FOR_EVER, apart);
   return withVersion(contents, key, KeyValueCode.deleted, version, apart);
 }
 
@@ -184,17 +192,17 @@ interface Fresh {
 export function superseding(
   contents: Contents,
   current: KeyEntry | undefined,
-  keepsHistory: boolean,
+  remains: Remains,
   fresh: Fresh,
   { expires, expiresMs, armedAt, isUndated }: Lifetime,
   apart: Separated,
 ): NewVersion {
   if (isUndated) {
-    const dated = superseding(contents, current, keepsHistory, fresh, { expires, expiresMs, armedAt }, apart);
+    const dated = superseding(contents, current, remains, fresh, { expires, expiresMs, armedAt }, apart);
     return { ...dated, entry: { ...dated.entry, isUndated } };
   }
   const { value, lastModified, deleted = false, revisions: writes = 1 } = fresh;
-  const { history, forgotten, paged } = keptVersions(contents, current, keepsHistory, apart);
+  const { history, forgotten, paged } = keptVersions(contents, current, remains, apart);
   const openPage = current?.openPage;
   const next = revision(
     (current === undefined ? NEVER_WRITTEN : revisionFloorOf(contents, current.revision)) + writes,
@@ -246,9 +254,9 @@ export function firstVersion(
   apart: Separated,
   first: number = firstRevisionOf(contents),
 ): NewVersion {
-  if (first === 0) return superseding(contents, undefined, false, fresh, life, apart);
+  if (first === 0) return superseding(contents, undefined, 'nothing', fresh, life, apart);
   const above = { ...fresh, revisions: first + (fresh.revisions ?? 1) };
-  const { entry } = superseding(contents, undefined, false, above, life, apart);
+  const { entry } = superseding(contents, undefined, 'nothing', above, life, apart);
   return { entry: { ...entry, forgotten: revision(first - 1) }, paged: undefined, openPage: undefined };
 }
 

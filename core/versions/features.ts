@@ -11,6 +11,8 @@ export const FEATURES = {
   toldExpiries: 9,
   // An extension of a key has a timestamp, and a commit checks the expiry of each key that it has read.
   validatedExpiry: 9,
+  // A version that a write with `noRevision` replaces leaves a placeholder in its key's history.
+  placeholders: 9,
   // Several transactions share a one-round commit.
   sharedCommits: 9,
   // A request for a lock names the claim of its handle, and a lock keeps the leases that earlier claims count on.

@@ -65,13 +65,20 @@ export function judgeRun(
   // If the faults destroyed too many disks, the remaining replicas may lack committed data.
   const final = scenario.expect === 'refusal' ? [] : finalKeys(whole, references);
   const reclaims = reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
+  const wasPending = scenario.settings.upgrade !== undefined;
   const failure =
     failureBy(() => checkConvergence(whole), context.nowUs()) ??
     failureBy(() => checkRecords(whole), context.nowUs()) ??
     failureBy(() => ranges.checkPurged(whole), context.nowUs()) ??
     failureBy(() => checkStamps(stamps), context.nowUs()) ??
     failureBy(
-      () => checkServices(serviceHistory(history), clocks, reclaims, context.listener),
+      () =>
+        checkServices(
+          serviceHistory(history),
+          clocks,
+          { reclaims, hasPlaceholders: !wasPending },
+          context.listener,
+        ),
       context.nowUs(),
     ) ??
     failureBy(() => checkTransactions(attempts, final, context.nowUs(), context.listener), context.nowUs()) ??
@@ -86,7 +93,6 @@ export function judgeRun(
   });
   const { verdict } = checked;
   if (verdict !== 'invalid') {
-    const wasPending = scenario.settings.upgrade !== undefined;
     const ofWatches = failureBy(
       () => checkWatches(watchers.finish(), references, wasPending),
       context.nowUs(),

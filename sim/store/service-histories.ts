@@ -13,7 +13,7 @@ import { checkLocks, explainLocks, type LockRule } from '../check/locks/check.js
 import type { LockAnswer, LockOperation as LockEvent, LockRequest } from '../check/locks/history.js';
 import { inMs, TIMES_IN_MS } from '../check/retelling.js';
 import type { NarrationListener } from '../system/narration.js';
-import { checkHistoryReads, type HistoryReadEvent, type Reclaims } from './check/histories.js';
+import { checkHistoryReads, type HistoryReadEvent, type Kept } from './check/histories.js';
 import { checkSequences, explainSequences } from '../check/sequences/check.js';
 import type {
   SequenceAnswer,
@@ -54,7 +54,7 @@ const ROUNDING_MS = 2;
 export function checkServices(
   events: readonly ServiceEvent[],
   clocks: TrueClocks,
-  reclaims: Reclaims = 'nothing',
+  kept: Omit<Kept, 'keeps'> = { reclaims: 'nothing', hasPlaceholders: true },
   listener?: NarrationListener,
 ): void {
   const { keepToDrift, mayDifferMs } = clocks;
@@ -63,7 +63,8 @@ export function checkServices(
     rules: keepToDrift ? TIMED_RULES : TIMELESS_RULES,
   });
   if (locks.verdict === 'invalid') throw new PropertyBroken('locks', explainLocks(locks));
-  if (keepToDrift) checkHistoryReads(events.map(historyReadEvent), MAX_HISTORY, ROUNDING_MS, reclaims);
+  if (keepToDrift)
+    checkHistoryReads(events.map(historyReadEvent), { ...kept, keeps: MAX_HISTORY }, ROUNDING_MS);
   // `checkSequences` does not model `UpdateSequence`, so updated sequences are left out here. The reference model checks them.
   const updated = new Set(
     events.flatMap(({ operation }) => (operation.type === 'UpdateSequence' ? [operation.name] : [])),

@@ -30,7 +30,7 @@ import { encodeCommand } from '../../wire/operations/command.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { isUndated } from '../key-dates.js';
-import { mayExtend } from '../operation-kinds.js';
+import { mayExtend, mayReplace } from '../operation-kinds.js';
 import { newTimestamp } from '../outbox.js';
 import { startsLeases } from '../prepared-leases.js';
 import { send, type Turn } from '../turn.js';
@@ -140,7 +140,9 @@ export function proposeOperation(
   const ticked = tick === undefined ? command : { ...command, tick };
   const timed: Command = startsLeases(operation) ? { ...ticked, startsLeases: true } : ticked;
   const dated: Command = isUndated(turn, operation, plain.stampedAt) ? { ...timed, isUndated: true } : timed;
-  const proposal = propose(opened.raftTurn, payloadOf(turn, opened, dated, mayExtend(operation)));
+  const leavesPlaceholder = mayReplace(operation) && isEnabled(turn, 'placeholders');
+  const ruled: Command = leavesPlaceholder ? { ...dated, leavesPlaceholder } : dated;
+  const proposal = propose(opened.raftTurn, payloadOf(turn, opened, ruled, mayExtend(operation)));
   if (proposal.type === 'Refused') {
     const { why } = proposal;
     const refused = tryAgain(opened, `the leader cannot take the write now: ${why}`);

@@ -1,8 +1,9 @@
 /** The superseded versions of a key: which ones are kept, and which one a given time or revision refers to. */
 
-import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import type { Revision } from '../../machine/units.js';
 import type { KeyEntry, KeyVersion, ValueReference } from '../../operations/entries.js';
+import type { Stamped } from '../../operations/log-entry.js';
 import type { Contents, Separated } from '../contents.js';
 import { hasRemovedAfter } from '../dead/removed.js';
 import { MAX_HISTORY, MAX_HISTORY_BYTES, NEVER_WRITTEN } from '../key-entry.js';
@@ -28,6 +29,22 @@ export function wasLive({ deleted, lapsedAt }: KeyVersion, at: Timestamp): boole
   return !deleted && (lapsedAt.node === 0 || compareTimestamps(lapsedAt, at) > 0);
 }
 
+/**
+ * Whether the version stands for a run of versions that `noRevision` sets have replaced. It has the revision and the time of the
+ * first of them, and so it tells until when the version before them was current, or that the key did not exist before.
+ */
+export function isPlaceholder(version: KeyVersion): boolean {
+  return version.isStripped === true && isLive(version);
+}
+
+/** What a new version leaves of the one that it supersedes. Entries before cluster version 9 leave `nothing` in place of a `placeholder`. */
+export type Remains = 'version' | 'placeholder' | 'nothing';
+
+export function remainsOfSet(noRevision: boolean, { leavesPlaceholder }: Stamped): Remains {
+  if (!noRevision) return 'version';
+  return leavesPlaceholder ? 'placeholder' : 'nothing';
+}
+
 /** The versions that a key keeps when a new one supersedes the current one. */
 export interface Kept {
   readonly history: readonly KeyVersion[];
@@ -39,28 +56,34 @@ export interface Kept {
 const NOTHING_KEPT: Kept = { history: [], forgotten: undefined };
 
 /**
- * Decides which superseded versions stay in the entry and which are archived, when a new version replaces `current`.
+ * Decides which superseded versions stay in the entry and which are archived, when a new version replaces the entry's own.
  *
  * Normally versions are archived in shared blocks. A partition has no blocks for the entries from before cluster version 3,
  * and with `versionsPerBlock` 0. It then archives pages with disk records of their own. Without an
  * archive (no `encodeVersions`) the oldest versions are dropped.
- *
- * @param keepsHistory false for a `noRevision` set: the current version is not added, and its revision cannot be found later.
  */
 export function keptVersions(
   { blocks }: Contents,
-  current: KeyEntry | undefined,
-  keepsHistory: boolean,
+  superseded: KeyEntry | undefined,
+  remains: Remains,
   apart: Separated,
 ): Kept {
-  if (current === undefined) return NOTHING_KEPT;
-  if (!keepsHistory) return { history: current.history, forgotten: current.forgotten };
+  if (superseded === undefined) return NOTHING_KEPT;
+  const { history, forgotten } = superseded;
+  const continuesRun = remains === 'placeholder' && history[0] !== undefined && isPlaceholder(history[0]);
+  if (remains === 'nothing' || continuesRun) return { history, forgotten };
+  const current = remains === 'version' ? superseded : placeholderOf(superseded);
   if (blocks !== undefined) return hotAfter(current, apart.hotRevisions);
   if (apart.encodeVersions === undefined) return historyAfter(current);
   // Release 0.1.0 keeps `MAX_HISTORY` versions, and always adds up their sizes.
   return apart.isOfFirstVersion
     ? pagedAfter(current, MAX_HISTORY, -1)
     : pagedAfter(current, apart.hotRevisions);
+}
+
+function placeholderOf({ earlierExpiries: _, ...entry }: KeyEntry): KeyEntry {
+  const never = ZERO_TIMESTAMP;
+  return { ...entry, value: null, deleted: false, expires: never, lapsedAt: never, isStripped: true };
 }
 
 /**
@@ -242,7 +265,8 @@ export function historyLength({ history, openPage }: KeyEntry): number {
 /** The version with this revision. One that a `noRevision` set replaced counts as never written. */
 export function versionOf(known: KnownKey, revision: Revision): Found {
   const found = keptVersionOf(known, revision);
-  return typeof found === 'object' && found.isStripped ? 'forgotten' : found;
+  if (typeof found !== 'object' || !found.isStripped) return found;
+  return isPlaceholder(found) ? 'none' : 'forgotten';
 }
 
 function keptVersionOf({ key, entry, contents, versionsOf }: KnownKey, revision: Revision): Found {

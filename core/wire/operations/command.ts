@@ -172,6 +172,8 @@ export const COMMAND = hotMessage<CommandFields>(
     stampsExtension: optional(bool(125)),
     /** The keys that get a time to live from this command do not end by their date. From cluster version 9 on. */
     isUndated: optional(bool(126)),
+    /** A version that this command replaces without history leaves a placeholder. From cluster version 9 on. */
+    leavesPlaceholder: optional(bool(141)),
   },
   (reader, { operation, take, trim, reclaim, rows }) => {
     if (rows !== undefined && operation.type !== 'Set') refuse(reader, 'rows', operation);

@@ -35,7 +35,7 @@ export function bytesOrReference(number: number, referenceNumber: number): Field
   };
 }
 
-export const isStripped = optional(bool<true>(20)); // The version has expired, and retention has removed its value.
+export const isStripped = optional(bool<true>(20)); // Retention has removed the value after its expiry, or a write without history has replaced it.
 /** The expiries that extensions have replaced, oldest first: the first expiry and the newest three. */
 export const earlierExpiries = optional(repeated(21, EARLIER_EXPIRY));
 

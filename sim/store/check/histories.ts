@@ -8,7 +8,13 @@
  * held only if it was read under the hold, or if too few writes followed it for it to be trimmed before the grant.
  */
 
-import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { isEphemeral } from '../../../core/actors/operation-kinds.js';
+import {
+  compareTimestamps,
+  isLater,
+  ZERO_TIMESTAMP,
+  type Timestamp,
+} from '../../../core/clock/hybrid-clock.js';
 import type { ClientAnswer, Operation } from '../../../core/operations/command.js';
 import { HoldCode } from '../../../core/operations/hold-command.js';
 import { KeyValueCode, SetFlag } from '../../../core/operations/key-value-command.js';
@@ -44,28 +50,25 @@ type ReadEvent = HistoryReadEvent & {
  */
 export type Reclaims = 'nothing' | 'histories' | 'entries';
 
-interface Kept {
+export interface Kept {
+  /** The number of superseded versions of each key that are kept even without a hold. */
   readonly keeps: number;
   readonly reclaims: Reclaims;
+  /** False in a cluster that began before version 9. A write without history may then hide the version before the replaced one too. */
+  readonly hasPlaceholders: boolean;
 }
 
 /**
- * @param keeps the number of superseded versions of each key that are kept even without a hold.
  * @param roundingMs how much shorter than requested a lease may be, because clocks show whole milliseconds.
  * @throws PropertyBroken when a hold did not do what it promised.
  */
-export function checkHistoryReads(
-  events: readonly HistoryReadEvent[],
-  keeps: number,
-  roundingMs: number,
-  reclaims: Reclaims = 'nothing',
-): void {
+export function checkHistoryReads(events: readonly HistoryReadEvent[], kept: Kept, roundingMs: number): void {
   const spans = spansOf(events, roundingMs);
   if (spans.length === 0) return;
   const reads = events.filter(isAnsweredRead).sort((a, b) => a.invokedAt - b.invokedAt);
   for (const span of spans) {
     checkLease(span, events);
-    checkReadable(span, reads, events, { keeps, reclaims });
+    checkReadable(span, reads, events, kept);
   }
 }
 
@@ -148,7 +151,7 @@ function checkReadable(
     const earlier = seen.get(name)?.find(({ answeredAt }) => answeredAt <= read.invokedAt);
     if (answer.code === KeyValueCode.errored) {
       const isHeld = earlier !== undefined || isRemembered(operation, span, events, kept);
-      if (!isHeld || mayBeReplaced(read, events)) continue;
+      if (!isHeld || mayBeReplaced(read, events, kept)) continue;
       throw broken(
         span,
         `${read.client} was told at ${read.answeredAt} ms that what it reads of ${name} is forgotten`,
@@ -156,6 +159,9 @@ function checkReadable(
     }
     if (answer.code === KeyValueCode.mustRetry) continue;
     if (earlier !== undefined && told(earlier.answer) !== told(answer)) {
+      // A scan ends its page before a key whose version is lost.
+      const isCut = isStartOf(answer, earlier.answer);
+      if (isCut && mayBeReplaced(read, events, kept)) continue;
       throw broken(
         span,
         `${read.client} was told ${told(answer)} of ${name} at ${read.answeredAt} ms, and before ${told(earlier.answer)}`,
@@ -171,16 +177,35 @@ function checkReadable(
 function mayBeReplaced(
   { operation: read, answeredAt }: ReadEvent,
   events: readonly HistoryReadEvent[],
+  { hasPlaceholders }: Kept,
 ): boolean {
-  return events.some(({ operation, invokedAt, answer }) => {
+  return events.some((event) => {
+    const { operation, invokedAt } = event;
     if (operation.type !== 'Set' || (operation.flags & SetFlag.noRevision) === 0) return false;
     const isRead = read.type === 'Scan' ? operation.key.startsWith(read.prefix) : operation.key === read.key;
-    const isEarlier =
-      answer !== undefined &&
-      answer.family === undefined &&
-      compareTimestamps(answer.lastModified, read.at) <= 0;
-    return isRead && invokedAt <= answeredAt && !isEarlier;
+    if (!isRead || invokedAt > answeredAt) return false;
+    const at = stampOf(event);
+    if (at === undefined) return true;
+    const isBetween = (other: HistoryReadEvent): boolean => {
+      const stamp = stampOf(other);
+      const isOfKey =
+        'key' in other.operation && other.operation.key === operation.key && !isEphemeral(other.operation);
+      return isOfKey && stamp !== undefined && isLater(stamp, read.at) && isLater(at, stamp);
+    };
+    return isLater(at, read.at) && !(hasPlaceholders && events.some(isBetween));
   });
+}
+
+/** The time of the version that the answer to a set or a delete names. */
+function stampOf({ operation, answer }: HistoryReadEvent): Timestamp | undefined {
+  const isWrite = operation.type === 'Set' || operation.type === 'Delete';
+  return isWrite && answer !== undefined && answer.family === undefined ? answer.lastModified : undefined;
+}
+
+/** Whether `page` has the first items of `whole`, and says that there are more. */
+function isStartOf(page: ClientAnswer, whole: ClientAnswer): boolean {
+  if (page.family !== 'page' || whole.family !== 'page' || !page.hasMore) return false;
+  return told(page) === told({ ...whole, items: whole.items.slice(0, page.items.length) });
 }
 
 /** Whether the key had so few writes between the read's time and the grant of the hold that none of its versions was trimmed. */

@@ -149,6 +149,27 @@ describe('a read as of a time', () => {
     expect(partition.read(get('k', { at: stamp(30) })).code).toBe(KeyValueCode.got);
   });
 
+  it('knows what came before the versions that sets without revision have replaced, and keeps one placeholder for each run', () => {
+    const partition = emptyPartition();
+    const writes = ['replace', 'replace', 'keep', 'keep', 'replace', 'replace', 'replace'];
+    partition.apply(set('k', bytes(0)), { stampedAt: stamp(10) });
+    writes.forEach((write, i) => {
+      const flags = write === 'keep' ? SetFlag.set : SetFlag.set | SetFlag.noRevision;
+      partition.apply(set('k', bytes(i + 1), { flags }), {
+        stampedAt: stamp(20 + 10 * i),
+        leavesPlaceholder: true,
+      });
+    });
+    const told = (outcome: { code: number; revision: number }) => (outcome.code === KeyValueCode.got ? outcome.revision : outcome.code);
+    const { doesNotExist, errored } = KeyValueCode;
+
+    expect(historyOf(partition)).toEqual([4, 3, 2, 0]);
+    expect(
+      [5, 15, 25, 35, 45, 55, 65, 75, 85].map((ms) => told(partition.read(get('k', { at: stamp(ms) })))),
+    ).toEqual([doesNotExist, errored, errored, 2, 3, errored, errored, errored, 7]);
+    expect(partition.read(get('k', { revision: 4 }))).toMatchObject(ABSENT);
+  });
+
   it('before the history says that it does not know, but knows that a first revision had none before it', () => {
     const partition = emptyPartition();
     for (let i = 0; i <= MAX_HISTORY; i += 1)

@@ -123,6 +123,7 @@ export interface Circumstances {
   readonly take?: SequenceTake;
   readonly trim?: Trim;
   readonly reclaim?: Command['reclaim'];
+  readonly leavesPlaceholder?: true;
 }
 
 /** The outcomes of an operation's family. */
@@ -176,6 +177,7 @@ function partitionKeeping(apart: Separated, kept: Map<number, Uint8Array>): Part
         ...(circumstances.trim === undefined ? {} : { trim: circumstances.trim }),
         ...(circumstances.versionsPerBlock && { versionsPerBlock: circumstances.versionsPerBlock }),
         ...(circumstances.reclaim === undefined ? {} : { reclaim: circumstances.reclaim }),
+        ...(circumstances.leavesPlaceholder && { leavesPlaceholder: true }),
       };
       const window = circumstances.window ?? 1000;
       const applied = pureStep(

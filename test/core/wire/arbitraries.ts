@@ -665,6 +665,7 @@ export const command: fc.Arbitrary<Command> = fc
         isUpgraded: fc.constant(true as const),
         keepsExpiry: fc.constant(true as const),
         stampsExtension: fc.constant(true as const),
+        leavesPlaceholder: fc.constant(true as const),
         isUndated: fc.constant(true as const),
         versionsPerBlock: fc.integer({ min: 1, max: 32 }),
         tellsExpiries: fc.constant(true as const),

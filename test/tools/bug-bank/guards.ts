@@ -237,4 +237,5 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-forbids-tick-at-pre-vote'],
     breaks: 'a pre-vote changes nothing',
   },
+  { scenario: 'version-before-replaced', mistakes: ['replaced-leaves-no-time'], breaks: 'the past is held' },
 ];

@@ -73,6 +73,8 @@ export interface Moment {
   readonly stampedAt: Timestamp;
   /** Whether an extension is a change with a timestamp. */
   readonly stampsExtension?: true | undefined;
+  /** Whether a replica keeps the time of the first version of a run that writes without history replace. */
+  readonly leavesPlaceholder?: true | undefined;
   readonly isUndated?: true | undefined;
   /** Returns the timestamp that a change would get now. */
   readonly next: () => Timestamp;
@@ -230,7 +232,7 @@ export function publishKey(
   return key;
 }
 
-/** Creates the version of a key that follows `fact`. Unless `archived`, the superseded version is not kept in the key's history. */
+/** Creates the version of a key that follows `fact`. Unless `archived`, at most a placeholder of the superseded version is kept. */
 function supersede(fact: KeyFact | undefined, archived: boolean, moment: Moment): KeyFact {
   const entry = unlessRemoved(fact);
   const revision = entry === undefined ? moment.floors.firstRevision : entry.revision + 1;
@@ -248,7 +250,7 @@ function supersede(fact: KeyFact | undefined, archived: boolean, moment: Moment)
     expiresMs: 0,
     armedAt: 0,
     before: fact === undefined ? undefined : { fact, older: fact.before },
-    kept: entry === undefined ? [] : archived ? keptAfter(entry, moment) : entry.kept,
+    kept: entry === undefined ? [] : archived ? keptAfter(entry, moment) : keptWithout(entry, moment),
     mayBeGone: fact?.mayBeGone ?? -1,
     wasMoved: fact?.wasMoved,
   };
@@ -355,6 +357,17 @@ function keptAfter(fact: KeyFact, { paged }: Moment): readonly KeyFact[] {
   return paged ? all : all.slice(0, MAX_HISTORY);
 }
 
+/** The versions that are kept when a write without history replaces `fact`. Only a placeholder is stripped but has not expired. */
+function keptWithout(fact: KeyFact, moment: Moment): readonly KeyFact[] {
+  const [newest] = fact.kept;
+  if (!moment.leavesPlaceholder || (isThere(newest) && newest.isStripped)) return fact.kept;
+  const never = ZERO_TIMESTAMP;
+  return keptAfter(
+    { ...fact, value: null, deleted: false, expires: never, lapsedAt: never, isStripped: true },
+    moment,
+  );
+}
+
 /**
  * Marks the versions that a replica may trim from here on: those with too many newer versions, or that were superseded too long
  * ago. Versions that are visible at the floor or later, and the newest ones, are never marked. Returns the affected keys.
@@ -434,18 +447,16 @@ function truthAt(now: KeyFact | undefined, at: Timestamp, until: Timestamp): Tru
     past = past?.older;
   }
   // If the next version is trimmed, the replica cannot know until when this one was current.
-  const isGone = (version: KeyFact): boolean => version !== now && !isKept(now, version);
-  if (fact === undefined) return { fact, mayBeLost: absent.mayBeLost || keepsNotAll(now) };
+  const isEndLost = newer !== now && !isTimeKept(now, newer);
+  if (fact === undefined) return { fact, mayBeLost: absent.mayBeLost || isEndLost || now.mayBeGone >= 0 };
   const over = fact.deleted || (!isNever(fact.lapsedAt) && compareTimestamps(fact.lapsedAt, at) <= 0);
-  const mayBeLost = isGone(newer) || (fact.isRemoved ? absent.mayBeLost : isGone(fact));
+  const mayBeLost = isEndLost || (fact.isRemoved ? absent.mayBeLost : fact !== now && !isKept(now, fact));
   return over ? { fact: undefined, mayBeLost } : { fact, mayBeLost: mayBeLost || fact.isStripped === true };
 }
 
-/** Whether replicas may have dropped some earlier versions of the key. */
-function keepsNotAll(now: KeyFact): boolean {
-  let count = 0;
-  for (let at = now.before; at !== undefined; at = at.older) count += 1;
-  return count > now.kept.length || now.mayBeGone >= 0;
+/** Whether replicas have the version or its placeholder. */
+function isTimeKept({ kept, mayBeGone }: KeyFact, { revision }: KeyFact): boolean {
+  return revision > mayBeGone && kept.some((each) => each.revision === revision);
 }
 
 function isKept({ kept, mayBeGone }: KeyFact, version: KeyFact): boolean {

@@ -79,7 +79,7 @@ const write = (invokedAt: number, wall: number): HistoryReadEvent =>
   );
 
 const verdict = (...events: readonly HistoryReadEvent[]): string =>
-  verdictOf(() => checkHistoryReads(events, KEEPS, 2));
+  verdictOf(() => checkHistoryReads(events, { keeps: KEEPS, reclaims: 'nothing', hasPlaceholders: true }, 2));
 /** With this many writes, the version may already have been trimmed when the hold was granted. */
 const MUCH = [write(0, 101), write(1, 102)];
 
@@ -114,6 +114,9 @@ describe('what is held', () => {
     expect([replace(0, 100), replace(40, 101), replace(25, 101, 'other')].map(after)).toEqual(
       Array(3).fill('the past is held'),
     );
+    expect(
+      verdict(acquire(10), read(20, found(0)), write(22, 101), replace(25, 102), read(30, forgotten)),
+    ).toBe('the past is held');
   });
 
   it('is the time of the hold and all after it', () => {

@@ -16,7 +16,7 @@ export const VERSION_BLOCKS: readonly Bug[] = [
     edit(
       'core/partition/keys.ts',
       'openPage = current?.openPage;',
-      'openPage = keepsHistory ? current?.openPage : undefined;',
+      "openPage = remains === 'version' ? current?.openPage : undefined;",
     ),
   ),
   bug(

@@ -218,8 +218,8 @@ export const SERVICES: readonly Bug[] = [
     'a set that is to keep no revision keeps one',
     edit(
       KEYS,
-      'const keepsHistory = (operation.flags & SetFlag.noRevision) === 0;',
-      'const keepsHistory = true;',
+      'remainsOfSet((operation.flags & SetFlag.noRevision) !== 0, command);',
+      'remainsOfSet(false, command);',
     ),
   ),
   bug(

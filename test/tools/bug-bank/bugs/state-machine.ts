@@ -70,12 +70,17 @@ export const STATE_MACHINE: readonly Bug[] = [
     edit(CONDITIONS, 'revision === conditions.compareRevision', 'revision >= conditions.compareRevision'),
   ),
   bug(
+    'replaced-leaves-no-time',
+    'a write without history leaves no placeholder, so the version before the replaced one cannot be read',
+    edit('core/actors/consensus/proposals.ts', "isEnabled(turn, 'placeholders')", 'false'),
+  ),
+  bug(
     'delete-keeps-revision',
     'a delete does not raise the revision',
     edit(
       'core/partition/keys.ts',
-      'superseding(contents, current, true, fresh, FOR_EVER, apart);',
-      '((made) => ({ ...made, entry: { ...made.entry, revision: current.revision } }))(superseding(contents, current, true, fresh, FOR_EVER, apart));',
+      "superseding(contents, current, 'version', fresh, FOR_EVER, apart);",
+      "((made) => ({ ...made, entry: { ...made.entry, revision: current.revision } }))(superseding(contents, current, 'version', fresh, FOR_EVER, apart));",
     ),
   ),
   bug(
@@ -110,7 +115,7 @@ export const STATE_MACHINE: readonly Bug[] = [
       '    return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };',
       `if (current === undefined) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
     const same = { value: current.value, deleted: current.deleted, lastModified: nextStamp(contents, command.stampedAt) };
-    const raised = superseding(contents, current, true, same, current, apart);
+    const raised = superseding(contents, current, 'version', same, current, apart);
     return withVersion(contents, operation.key, KeyValueCode.notSet, raised, apart);`,
     ),
   ),
