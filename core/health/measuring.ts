@@ -8,7 +8,7 @@
  * - A mark stays until `healthyAfterMs` have passed without its cause.
  */
 
-import { monotonicMs, type MonotonicMs, type NodeId } from '../machine/units.js';
+import { monotonicMs, nextMultiple, type MonotonicMs, type NodeId } from '../machine/units.js';
 import { majorityOf } from '../raft/configuration.js';
 import { chooseDetours } from './detours.js';
 import { worseOf, type Delays, type Health, type LinkTrouble, type Peer, type Probe } from './state.js';
@@ -40,7 +40,7 @@ export interface Round {
 export const BUSY_BYTES: number = 4 << 20;
 
 /** In heartbeat intervals: the time between rounds, and the delay up to which a link or a disk is never late. */
-const ROUND = 2;
+export const ROUND = 2;
 const LEAST_LATE_LINK = 1.5;
 const LEAST_LATE_DISK = 3;
 /** A late delay is this many times that of the others. */
@@ -83,7 +83,7 @@ export function nextRound(known: Health | undefined, options: HealthOptions, obs
   const worseSince = trouble !== undefined && peers.some(isWell) ? (before.worseSince ?? now) : undefined;
   const health: Health = {
     // Rounds fall on heartbeats, so that they share turns and frames.
-    probeAt: monotonicMs((Math.floor(now / roundMs) + 1) * roundMs),
+    probeAt: nextMultiple(now, roundMs),
     peers,
     disk,
     watched,

@@ -55,3 +55,8 @@ export const wallMs = (value: number): WallMs => integer(value, 'a wall time') a
 
 /** Stands for "no node": no vote given, no leader known. */
 export const NO_NODE = 0 as NodeId;
+
+/** The first multiple of the interval after `now`. Work that is timed in this way shares its turns. */
+export function nextMultiple(now: number, intervalMs: number): MonotonicMs {
+  return monotonicMs((Math.floor(now / intervalMs) + 1) * intervalMs);
+}

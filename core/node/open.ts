@@ -4,7 +4,7 @@ import { compareOwnClock } from '../clock/cluster-time.js';
 import { EMPTY_LIST } from '../collections/list.js';
 import type { Buggifier } from '../machine/bend.js';
 import type { Clocks } from '../machine/machine.js';
-import { monotonicMs, writeNumber, type MonotonicMs } from '../machine/units.js';
+import { nextMultiple, writeNumber } from '../machine/units.js';
 import type { BackgroundWriter } from '../actors/background-writer/state.js';
 import type { Consensus } from '../actors/consensus/state.js';
 import { isMuted, type IdentityActor } from '../actors/identity/state.js';
@@ -20,13 +20,6 @@ import type { RoutingActor } from '../actors/routing/routing.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';
 import { ONLY_MAIN } from './threads/state.js';
 import { openThreads } from './threads/turn.js';
-
-/**
- * The next multiple of the interval by the node's clock: when the heartbeats of all its groups are due, so that they travel together.
- */
-function nextBeatAt(now: MonotonicMs, heartbeatIntervalMs: number): MonotonicMs {
-  return monotonicMs((Math.floor(now / heartbeatIntervalMs) + 1) * heartbeatIntervalMs);
-}
 
 export function openNode(
   options: FullNodeOptions,
@@ -49,7 +42,8 @@ export function openNode(
       now: now.monotonic,
       entropy,
       write,
-      heartbeatAt: nextBeatAt(now.monotonic, options.heartbeatIntervalMs),
+      // The heartbeats of all groups are due at the same times, so that they travel together.
+      heartbeatAt: nextMultiple(now.monotonic, options.heartbeatIntervalMs),
       pause: newestPause(state.pause, state.timerAt, now.monotonic, options),
       reluctant: state.membership.reluctant,
       bend,

@@ -1,7 +1,7 @@
 /**
  * Liveness: how two nodes watch the quiescent groups that they share, all of them together.
  *
- * A node that leads quiescent groups sends a beat, once in a heartbeat interval, to every node on which some of them are quiescent. The
+ * A node that leads quiescent groups sends a beat, once in one or two heartbeat intervals, to every node on which some of them are quiescent. The
  * beat does not name the groups: it carries their number and a digest of their names and terms. If exactly those groups are quiescent
  * under the sender on the receiver, the receiver has heard from the leader of each of them. It says so, and then the leader has heard from
  * its followers. A beat proves nothing unless both sides agree.
@@ -21,8 +21,9 @@
 import { withFields } from '../../collections/with-fields.js';
 import { finish, mixNumber } from '../../data/digest.js';
 import { radixForEach } from '../../collections/radix-array.js';
+import { ROUND } from '../../health/measuring.js';
 import { assert } from '../../machine/assert.js';
-import type { GroupId, NodeId } from '../../machine/units.js';
+import { nextMultiple, type GroupId, type NodeId } from '../../machine/units.js';
 import { busyUntil, lostAt } from '../../raft/pause.js';
 import { leaderLost, sleepWithout, wake } from '../../raft/quiescence.js';
 import type { Rest } from '../../raft/state.js';
@@ -30,6 +31,8 @@ import { linkOf, needsBeat, tallied } from '../links.js';
 import type { Link, Turn } from '../turn.js';
 import { openView } from '../views.js';
 import { openGroup, type Consensus, type OpenGroup } from './state.js';
+
+const BEATS_IN_TIMEOUT = 3;
 
 export function setLink(own: Consensus, changed: Link): void {
   const others = own.links.filter(({ peer }) => peer !== changed.peer);
@@ -70,9 +73,16 @@ function count({ options, now }: Turn, own: Consensus, group: GroupId, rest: Res
 }
 
 /** Beats are sent as long as a quiescent group depends on them. */
-export function setBeatAlarm(own: Consensus): void {
+export function setBeatAlarm({ options, now }: Turn, own: Consensus): void {
   if (!own.links.some(needsBeat)) own.beatAt = undefined;
-  else if (own.beatAt === undefined || own.beatIsDue) own.beatAt = own.raftContext.heartbeatAt;
+  else if (own.links.some((link) => link.disagrees && needsBeat(link)))
+    own.beatAt = own.raftContext.heartbeatAt;
+  else if (own.beatAt === undefined || own.beatIsDue) {
+    // An idle node wakes for its probes anyway. Beats go with those, if enough of them fit into an election timeout.
+    const roundMs = ROUND * options.heartbeatIntervalMs;
+    const fits = BEATS_IN_TIMEOUT * roundMs <= options.electionTimeoutMs;
+    own.beatAt = fits ? nextMultiple(now.monotonic, roundMs) : own.raftContext.heartbeatAt;
+  }
 }
 
 /** Finds the peers that have been silent for an election timeout, and wakes the quiescent groups that depend on them. */

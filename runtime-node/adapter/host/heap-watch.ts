@@ -10,6 +10,7 @@ import { gauge, type MetricFamily } from '../support/exposition.js';
 import { observeLiveHeap, type LiveHeap } from '../support/live-heap.js';
 import type { Log } from '../support/log.js';
 import { heapLimit } from '../support/memory-limit.js';
+import { onTick } from '../support/tick.js';
 import type { Overflow } from './heap-overflow.js';
 
 export interface HeapStatus {
@@ -144,8 +145,7 @@ export function watchHeap(
       );
   }
 
-  const interval = setInterval(look, LOOK_EVERY_MS).unref();
-  return { status: () => status, afterTurn, stop: () => clearInterval(interval) };
+  return { status: () => status, afterTurn, stop: onTick(look, LOOK_EVERY_MS) };
 }
 
 /** The free bytes of a heap that fills up. Any other heap counts as endless. */

@@ -5,6 +5,7 @@ import { avoidedPeers, type AvoidedNode } from '../../../core/health/verdict.js'
 import type { NodeId } from '../../../core/machine/units.js';
 import { gauge, type MetricFamily } from '../support/exposition.js';
 import type { Log } from '../support/log.js';
+import { onTick } from '../support/tick.js';
 
 /** With the ids that operators use. */
 export interface HealthReport {
@@ -12,8 +13,6 @@ export interface HealthReport {
   readonly avoided: readonly AvoidedNode[];
   readonly detours: readonly Detour[];
 }
-
-const LOOK_EVERY_MS = 500;
 
 const REASONS: Readonly<Record<Trouble, string>> = {
   slow: 'it answers much more slowly than the other nodes. Check its network and its processor',
@@ -92,8 +91,7 @@ export function watchHealth(reportNow: () => HealthReport, log: Log): () => void
       log.info({ event: 'detour-ended', member }, `messages to node ${member} no longer take a detour`);
     }
   };
-  const interval = setInterval(look, LOOK_EVERY_MS).unref();
-  return () => clearInterval(interval);
+  return onTick(look);
 }
 
 /** The transport and `status` already report a peer that is down. */

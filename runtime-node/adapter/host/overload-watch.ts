@@ -3,11 +3,12 @@
  * for a slow node (`core/health/measuring.ts`).
  */
 
-const INTERVAL_MS = 250;
+import { onTick } from '../support/tick.js';
+
 /** The share of an interval in which the event loop works. */
 const OVERLOADED_FROM = 0.85;
 /** The delays of an overload outlast it, so it ends only after this many quieter intervals. */
-const QUIET_INTERVALS = 8;
+const QUIET_INTERVALS = 10;
 
 /** @returns a function that stops the measurements. */
 export function watchOverload(
@@ -16,7 +17,7 @@ export function watchOverload(
 ): () => void {
   let before = read();
   let quiet = QUIET_INTERVALS;
-  const interval = setInterval(() => {
+  return onTick(() => {
     const now = read();
     const activeMs = now.active - before.active;
     const isFull = activeMs > OVERLOADED_FROM * (activeMs + now.idle - before.idle);
@@ -24,6 +25,5 @@ export function watchOverload(
     before = now;
     quiet = isFull ? 0 : Math.min(QUIET_INTERVALS, quiet + 1);
     if (wasOverloaded !== quiet < QUIET_INTERVALS) report(!wasOverloaded);
-  }, INTERVAL_MS).unref();
-  return () => clearInterval(interval);
+  });
 }

@@ -54,7 +54,7 @@ export interface Transport<Message> extends TransportPort<Message> {
 
 /** Fits the largest value of a client, without base64, plus the message around it. */
 export const MAX_FRAME_BYTES = 80 << 20;
-const BEAT_MS = 200;
+const BEAT_MS = 400;
 const SILENCE_MS = 1_500;
 
 /**

@@ -6,6 +6,7 @@ import type { Executor } from '../../adapter/host/effect-executor.js';
 import type { Log } from '../../adapter/support/log.js';
 import { memoryLimit } from '../../adapter/support/memory-limit.js';
 import { saySeldom } from '../../adapter/support/rate-limited-log.js';
+import { onTick } from '../../adapter/support/tick.js';
 import { startChild, type StartChild } from './child.js';
 import { createProcessSlot, LONGEST_PAUSE_MS, type Job, type ProcessSlot } from './process-slot.js';
 import type { Origin, Trouble } from './messages.js';
@@ -46,7 +47,7 @@ export function startEffectProcesses(start: StartChild, log: Log): EffectProcess
   const slots = new Map<SlotName, ProcessSlot>();
   const suspects = createSuspects();
   const seldom = saySeldom(LOG_EVERY_MS);
-  const ticks = setInterval(() => slots.forEach((slot) => slot.tick()), 1_000).unref();
+  const stopTicks = onTick(() => slots.forEach((slot) => slot.tick()), 1_000);
   let [attempts, restarts] = [0, 0];
   let isStopped = false;
 
@@ -110,7 +111,7 @@ export function startEffectProcesses(start: StartChild, log: Log): EffectProcess
     restarts: () => restarts,
     async stop() {
       isStopped = true;
-      clearInterval(ticks);
+      stopTicks();
       await Promise.all([...slots.values()].map((slot) => slot.stop()));
     },
   };

@@ -7,6 +7,7 @@ import { performance as realPerformance } from 'node:perf_hooks';
 
 import { NOTHING } from '../../../core/machine/refusals.js';
 import { counter, gauge, type MetricFamily } from '../../adapter/support/exposition.js';
+import { onTick, TICK_MS } from '../../adapter/support/tick.js';
 import type { ClientLimits } from './limits.js';
 import { WaitingCallers, type Place } from './waiting-callers.js';
 import { WorkLimit } from './work-limit.js';
@@ -37,7 +38,9 @@ const BUSY_FROM = 0.85;
 /** Work that keeps or ends something may exceed `maxRequestsUnderWay` by this share. */
 const RESERVE = 0.25;
 const LONGEST_RETRY_MS = 1_000;
-/** How long the node counts as late after it was overloaded, or has not run for two intervals. */
+/** A node that has not run for this long has paused, because its tick is an interval late. */
+const PAUSE_MS = TICK_MS + INTERVAL_MS;
+/** How long the node counts as late after it was overloaded, or has paused. */
 const LATE_MS = 500;
 /** The multiple of `maxQueueingMs` for which a caller may wait, and that of `maxRequestsUnderWay` that may wait. */
 const LONGEST_WAIT = 250;
@@ -60,6 +63,7 @@ export class DelayGate {
   private current: { work: number } = { work: 0 };
   private work: number = 0;
   private interval: number = -1;
+  private advancedAt: number = -Infinity;
   private measured: { readonly at: number; readonly busyMs: readonly number[] };
   private ended: Record<'work' | 'slow' | 'ms' | 'peak' | 'refused', number> = {
     work: 0,
@@ -225,8 +229,7 @@ export class DelayGate {
 
   /** Lets the gate tell a pause of the node from a time without requests. @returns a function that ends this. */
   keepTime(): () => void {
-    const timer = setInterval(() => this.advance(performance.now()), INTERVAL_MS).unref();
-    return () => clearInterval(timer);
+    return onTick(() => this.advance(performance.now()));
   }
 
   refusals(): Record<'overloaded' | 'abandoned', number> {
@@ -253,7 +256,8 @@ export class DelayGate {
   private advance(now: number): void {
     const interval = Math.floor(now / INTERVAL_MS);
     if (interval === this.interval) return;
-    if (interval > this.interval + 2) this.lateUntil = now + LATE_MS;
+    if (now - this.advancedAt > PAUSE_MS) this.lateUntil = now + LATE_MS;
+    this.advancedAt = now;
     this.interval = interval;
     this.begun.set(interval, (this.current = { work: 0 }));
     const counted = Math.max(COUNTED_INTERVALS, (4 * this.options.maxQueueingMs) / INTERVAL_MS);

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import type { LiveReport, NodeView } from '../../../sim/live/report.js';
 import type { Log } from '../../adapter/support/log.js';
+import { onTick } from '../../adapter/support/tick.js';
 import { packageVersion } from '../../adapter/support/version.js';
 import { keepEvents } from './events.js';
 import { createHistory, type History } from './history.js';
@@ -61,9 +62,9 @@ export function createMonitor(log: Log): Monitor {
     history,
     follow(node) {
       followed = node;
-      const timer = setInterval(() => history.add(reportOn(node, false)), SAMPLE_EVERY_MS).unref();
+      const stop = onTick(() => history.add(reportOn(node, false)), SAMPLE_EVERY_MS);
       return () => {
-        clearInterval(timer);
+        stop();
         followed = undefined;
       };
     },

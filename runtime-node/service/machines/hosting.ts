@@ -33,6 +33,7 @@ import { heapLimit } from '../../adapter/support/memory-limit.js';
 import { BadRequest } from '../../adapter/support/problem.js';
 import { reasonOf } from '../../adapter/support/reason.js';
 import { StartRefused } from '../../adapter/support/start-refused.js';
+import { onTick } from '../../adapter/support/tick.js';
 import type { KnownMember } from '../../adapter/upgrades/peer-versions.js';
 import type { Links } from '../live/replicas.js';
 import { createAddressBook, LOOK_EVERY_MS, rosterAddress, type PeerTransport } from './addresses.js';
@@ -259,7 +260,7 @@ export function replicatedHosting(
           .request({ attempt })
           .catch(() => undefined);
       const runAttempts = createAttempts(code, executor, report, log);
-      const timer = setInterval(() => {
+      const stopLooking = onTick(() => {
         addresses.look();
         listAddresses(hostOf(), addresses.unlisted());
       }, LOOK_EVERY_MS);
@@ -273,7 +274,7 @@ export function replicatedHosting(
           runAttempts(state.lead);
         },
         close() {
-          clearInterval(timer);
+          stopLooking();
           stopHealthLog();
           stopOverload();
           runAttempts(undefined);

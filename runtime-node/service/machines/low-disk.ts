@@ -7,6 +7,7 @@ import type { Log } from '../../adapter/support/log.js';
 import { diskFamilies } from '../../adapter/host/common-metrics.js';
 import { createDiskForecast } from '../../adapter/host/disk-forecast.js';
 import type { MetricFamily } from '../../adapter/support/exposition.js';
+import { onTick } from '../../adapter/support/tick.js';
 
 const LOOK_EVERY_MS = 1_000;
 /** The next snapshot is written before the last one goes. This is room for the largest. */
@@ -47,7 +48,7 @@ export function watchLowDisk(folder: string, log: Log, options: LowDiskOptions):
     warnings = isLow ? [text] : [];
   }
   // The storage reports a folder that cannot be read.
-  const interval = setInterval(() => void look().catch(() => undefined), LOOK_EVERY_MS).unref();
+  const stop = onTick(() => void look().catch(() => undefined), LOOK_EVERY_MS);
   return {
     warnings: () => warnings,
     space: () => space && { ...space, isLow: warnings.length > 0 },
@@ -55,6 +56,6 @@ export function watchLowDisk(folder: string, log: Log, options: LowDiskOptions):
       space === undefined
         ? []
         : diskFamilies({ ...space, fullInSeconds: forecast.secondsUntilFull() }, refuses),
-    stop: () => clearInterval(interval),
+    stop,
   };
 }

@@ -2,6 +2,7 @@
 
 import type { X509Certificate } from 'node:crypto';
 
+import { onTick } from '../../adapter/support/tick.js';
 import { createHostGate, type HostGate } from '../http/foreign-pages.js';
 import type { TlsFiles, TlsIdentity } from '../../adapter/tls/server-certificate.js';
 import type { Address } from '../../adapter/support/address.js';
@@ -165,10 +166,8 @@ export function openSecurity(options: SecuredNode, log: Log): Security {
     const fields = { user, from: host, settings, digest: access?.current().digest ?? null };
     audit.record('started', fields, `${user} at ${host} starts this node`);
   }
-  const timer =
-    tls === undefined && followed.length === 0
-      ? undefined
-      : setInterval(() => void check(true), CHECK_EVERY_MS).unref();
+  const stopChecks =
+    tls === undefined && followed.length === 0 ? undefined : onTick(() => void check(true), CHECK_EVERY_MS);
   return {
     tls,
     nodeAuth,
@@ -185,7 +184,7 @@ export function openSecurity(options: SecuredNode, log: Log): Security {
     },
     metrics: () => metricsOf(state()),
     async close() {
-      clearInterval(timer);
+      stopChecks?.();
       await checking;
       issuerKeys()?.close();
     },

@@ -4,8 +4,7 @@ import { clockStatusOf, type ClusterTime } from '../../../core/clock/cluster-tim
 import type { NodeState } from '../../../core/node/state.js';
 import { CLOCK_REMEDY, distanceInWords } from '../../adapter/support/clock-words.js';
 import type { Log } from '../../adapter/support/log.js';
-
-const LOOK_EVERY_MS = 200;
+import { onTick } from '../../adapter/support/tick.js';
 
 /** @returns a function that stops the checks. */
 export function watchClock(state: () => Pick<NodeState, 'time'>, log: Log): () => void {
@@ -32,6 +31,5 @@ export function watchClock(state: () => Pick<NodeState, 'time'>, log: Log): () =
     isWrong = false;
     log.info({ event: 'clock-right' }, 'the wall clock of this node is used again');
   };
-  const interval = setInterval(look, LOOK_EVERY_MS).unref();
-  return () => clearInterval(interval);
+  return onTick(look);
 }

@@ -8,6 +8,7 @@ import { cpus } from 'node:os';
 
 import { hostRequest } from '../../../core/messages/admin.js';
 import type { CpuLoad } from '../../../core/placement/gathering.js';
+import { onTick } from '../../adapter/support/tick.js';
 import type { NodeHost } from '../node-host.js';
 
 /** Cumulative CPU times in milliseconds. Only the difference between two readings has a meaning. */
@@ -24,15 +25,14 @@ export interface CpuTimes {
 /** @returns a function that stops the measurements. */
 export function watchCpu(host: Pick<NodeHost, 'request' | 'state'>, intervalMs: number): () => void {
   let before: CpuTimes | undefined;
-  const interval = setInterval(() => {
+  return onTick(() => {
     const now = host.state().placement?.leaders === undefined ? undefined : readCpuTimes();
     if (before !== undefined && now !== undefined) {
       // The request is rejected only when the node stops, so the error is ignored.
       host.request(hostRequest({ type: 'ReportCpu', cpu: loadBetween(before, now) })).catch(() => undefined);
     }
     before = now;
-  }, intervalMs).unref();
-  return () => clearInterval(interval);
+  }, intervalMs);
 }
 
 export function loadBetween(before: CpuTimes, now: CpuTimes): CpuLoad {

@@ -10,6 +10,7 @@ import { diskSpaceOf, type DiskSpace } from '../../adapter/storage/disk-space.js
 import type { DiskReading } from '../../adapter/host/common-metrics.js';
 import { createDiskForecast } from '../../adapter/host/disk-forecast.js';
 import type { Log } from '../../adapter/support/log.js';
+import { onTick } from '../../adapter/support/tick.js';
 
 export interface DiskWatch {
   /** The last reading; undefined before the first one, and if the system provides none. */
@@ -71,10 +72,10 @@ export function watchDisk(
     else log.info({ event: 'disk-well', freeBytes }, `${freeText}: writes are taken again`);
   }
 
-  const interval = setInterval(() => void look(), LOOK_EVERY_MS).unref();
+  const stop = onTick(() => void look(), LOOK_EVERY_MS);
   void look();
   return {
     space: () => seen && { ...seen, fullInSeconds: forecast.secondsUntilFull() },
-    stop: () => clearInterval(interval),
+    stop,
   };
 }

@@ -8,8 +8,8 @@ import { describeIdentity } from '../../../core/actors/identity/status.js';
 import type { NodeOptions } from '../../../core/settings/options.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { Log } from '../../adapter/support/log.js';
+import { onTick } from '../../adapter/support/tick.js';
 
-const LOOK_EVERY_MS = 200;
 /** Every start has a short wait, so a wait is logged only after this time. */
 const TIMEOUT_MS = 1_000;
 const IN_USE_MS = 5_000;
@@ -49,8 +49,7 @@ export function watchIdentity(options: NodeOptions, state: () => NodeState, log:
       sayStranger(stranger, cluster, log);
     }
   };
-  const interval = setInterval(look, LOOK_EVERY_MS).unref();
-  return () => clearInterval(interval);
+  return onTick(look);
 }
 
 function sayStranger(stranger: Stranger, own: string, log: Log): void {

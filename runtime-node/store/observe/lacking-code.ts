@@ -6,6 +6,7 @@
 import { lackingCode, unhostedTypes, type LackingCode } from '../../../core/actors/entities/lacking.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { Log } from '../../adapter/support/log.js';
+import { onTick } from '../../adapter/support/tick.js';
 import type { NodeHost } from '../node-host.js';
 
 const LOOK_EVERY_MS = 1_000;
@@ -31,11 +32,10 @@ export function lackingOn(host: Watched): readonly LackingCode[] {
 /** Logs each piece of missing code once. @returns a function that stops the checks. */
 export function watchLackingCode(host: Watched, log: Log): () => void {
   let told = new Set<string>();
-  const timer = setInterval(() => {
+  return onTick(() => {
     const lacking = lackingOn(host);
     for (const { name, reason } of lacking)
       if (!told.has(reason)) log.error({ event: 'code-lacking', name }, reason);
     told = new Set(lacking.map(({ reason }) => reason));
-  }, LOOK_EVERY_MS).unref();
-  return () => clearInterval(timer);
+  }, LOOK_EVERY_MS);
 }

@@ -6,8 +6,8 @@
 import { emptyRadixArray, radixFirstDifference, radixGet } from '../../../core/collections/radix-array.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import type { Log } from '../../adapter/support/log.js';
+import { onTick } from '../../adapter/support/tick.js';
 
-const LOOK_EVERY_MS = 200;
 /** The maximum number of partitions that one log line names. */
 const MAX_NAMED = 20;
 
@@ -39,8 +39,7 @@ export function watchLeadership(state: () => Pick<NodeState, 'groups'>, log: Log
     if (lost.length > 0)
       log.info({ event: 'leads-no-more', partitions: lost }, `no longer leads ${name(lost)}`);
   };
-  const interval = setInterval(look, LOOK_EVERY_MS).unref();
-  return () => clearInterval(interval);
+  return onTick(look);
 }
 
 function name(groups: readonly number[]): string {

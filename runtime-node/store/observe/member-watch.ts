@@ -13,8 +13,7 @@ import {
 import type { NodeState } from '../../../core/node/state.js';
 import { isMember } from '../../../core/raft/configuration.js';
 import type { Log } from '../../adapter/support/log.js';
-
-const LOOK_EVERY_MS = 200;
+import { onTick } from '../../adapter/support/tick.js';
 
 /** @returns a function that stops the checks. */
 export function watchMembership(
@@ -54,8 +53,7 @@ export function watchMembership(
       `node ${node} is out of every partition: it may be stopped, and its data removed`,
     );
   };
-  const interval = setInterval(look, LOOK_EVERY_MS).unref();
-  return () => clearInterval(interval);
+  return onTick(look);
 }
 
 /** Logs the nodes that have come back without their data. Such a node rejoins under a new member id, from `FIRST_REJOINED_ID` upwards. */

@@ -5,9 +5,8 @@
  */
 
 import { hostRequest } from '../../../core/messages/admin.js';
+import { onTick } from '../../adapter/support/tick.js';
 import type { NodeHost } from '../node-host.js';
-
-const INTERVAL_MS = 250;
 
 /**
  * Thresholds for the utilization of the busiest thread. They are far apart to avoid flapping, because delaying writes to join
@@ -25,7 +24,7 @@ export function watchSpareCpu(
   busyMs: () => readonly number[] = () => [performance.eventLoopUtilization().active],
 ): () => void {
   let before = { atMs: host.now(), busyMs: busyMs(), writesWait: false };
-  const interval = setInterval(() => {
+  return onTick(() => {
     const { joining, coordination, hasSpareCpu: known = false } = host.state();
     const writesWait = [joining, coordination?.joining].some((one) => (one?.waiting.length ?? 0) > 0);
     const now = { atMs: host.now(), busyMs: busyMs(), writesWait };
@@ -40,6 +39,5 @@ export function watchSpareCpu(
     // The request is rejected only when the node stops, so the error is ignored.
     if (hasSpareCpu !== known)
       host.request(hostRequest({ type: 'ReportSpareCpu', hasSpareCpu })).catch(() => undefined);
-  }, INTERVAL_MS).unref();
-  return () => clearInterval(interval);
+  });
 }

@@ -6,13 +6,13 @@ import type { MonotonicMs } from '../../../core/machine/units.js';
 import { diskSilenceMs, isDiskStalled } from '../../../core/node/disk-stall.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { Log } from '../../adapter/support/log.js';
+import { onTick } from '../../adapter/support/tick.js';
 
 interface Watched {
   state(): NodeState;
   now(): MonotonicMs;
 }
 
-const LOOK_EVERY_MS = 500;
 const REPEAT_MS = 60_000;
 
 /** Why the disk counts as stalled; undefined while it does not. */
@@ -45,6 +45,5 @@ export function watchStall(options: NodeOptions, folder: string, host: Watched, 
       );
     }
   };
-  const interval = setInterval(look, LOOK_EVERY_MS).unref();
-  return () => clearInterval(interval);
+  return onTick(look);
 }

@@ -160,8 +160,8 @@ function checkReadable(
     if (answer.code === KeyValueCode.mustRetry) continue;
     if (earlier !== undefined && told(earlier.answer) !== told(answer)) {
       // A scan ends its page before a key whose version is lost.
-      const isCut = isStartOf(answer, earlier.answer);
-      if (isCut && mayBeReplaced(read, events, kept)) continue;
+      const isCutAt = cutBetween(answer, earlier.answer);
+      if (isCutAt !== undefined && mayBeReplaced(read, events, kept, isCutAt)) continue;
       throw broken(
         span,
         `${read.client} was told ${told(answer)} of ${name} at ${read.answeredAt} ms, and before ${told(earlier.answer)}`,
@@ -178,12 +178,13 @@ function mayBeReplaced(
   { operation: read, answeredAt }: ReadEvent,
   events: readonly HistoryReadEvent[],
   { hasPlaceholders }: Kept,
+  isSuspect: (key: string) => boolean = () => true,
 ): boolean {
   return events.some((event) => {
     const { operation, invokedAt } = event;
     if (operation.type !== 'Set' || (operation.flags & SetFlag.noRevision) === 0) return false;
     const isRead = read.type === 'Scan' ? operation.key.startsWith(read.prefix) : operation.key === read.key;
-    if (!isRead || invokedAt > answeredAt) return false;
+    if (!isRead || !isSuspect(operation.key) || invokedAt > answeredAt) return false;
     const at = stampOf(event);
     if (at === undefined) return true;
     const isBetween = (other: HistoryReadEvent): boolean => {
@@ -202,10 +203,12 @@ function stampOf({ operation, answer }: HistoryReadEvent): Timestamp | undefined
   return isWrite && answer !== undefined && answer.family === undefined ? answer.lastModified : undefined;
 }
 
-/** Whether `page` has the first items of `whole`, and says that there are more. */
-function isStartOf(page: ClientAnswer, whole: ClientAnswer): boolean {
-  if (page.family !== 'page' || whole.family !== 'page' || !page.hasMore) return false;
-  return told(page) === told({ ...whole, items: whole.items.slice(0, page.items.length) });
+/** If `page` has the first items of `whole` and says that there are more: whether a key may be the one at which it ends. */
+function cutBetween(page: ClientAnswer, whole: ClientAnswer): ((key: string) => boolean) | undefined {
+  if (page.family !== 'page' || whole.family !== 'page' || !page.hasMore) return undefined;
+  const { length } = page.items;
+  if (told(page) !== told({ ...whole, items: whole.items.slice(0, length) })) return undefined;
+  return (key) => key > (page.items.at(-1)?.key ?? '') && key <= (whole.items[length]?.key ?? key);
 }
 
 /** Whether the key had so few writes between the read's time and the grant of the hold that none of its versions was trimmed. */

@@ -87,6 +87,41 @@ describe('groups of which nothing is asked', () => {
     for (const id of cluster.ids) expect(cluster.node(id).state.groupAlarms).toBeUndefined();
   });
 
+  it.each([
+    [600, 5],
+    [500, 10],
+  ])('get at least three beats in an election timeout of %i ms: %i a second', (electionTimeoutMs, beats) => {
+    const cluster = startReadyCluster(3, {
+      ...OPTIONS,
+      heartbeatIntervalMs: 100,
+      electionTimeoutMs,
+      leaseMs: 0,
+    });
+    cluster.pass(REST_MS);
+    const leader = cluster.leader(1).id;
+    let sent = 0;
+
+    cluster.pass(1_000, ({ from, message }) => {
+      if (from === leader && message.type === 'Heartbeats') sent += 1;
+      return true;
+    });
+
+    expect([sent, awakeIn(cluster)]).toEqual([2 * beats, 0]);
+  });
+
+  it('are listed in the next interval after a disagreement', () => {
+    const cluster = startReadyCluster(3, { ...OPTIONS, heartbeatIntervalMs: 100, electionTimeoutMs: 600 });
+    cluster.pass(REST_MS);
+    const leader = cluster.leader(1);
+    cluster.pass(210 - (leader.now % 200));
+    const from = cluster.ids.find((id) => id !== leader.id) as never;
+
+    const message = { type: 'HeartbeatAnswers', items: [], agrees: false } as const;
+    cluster.turn(leader.id, { type: 'MessageReceived', from, message });
+
+    expect(leader.state.beatAt).toBe(leader.now + 90);
+  });
+
   it('never sleep when they are told not to', () => {
     const cluster = startReadyCluster(3, { ...OPTIONS, quiesceAfterMs: 0 });
 
@@ -220,7 +255,7 @@ describe('a leader that has slept through the loss of its majority', () => {
     const { asleep, lastIndex } = leader.group(1);
     // It stands still while the answers to its last beat arrive.
     const answers: InFlight[] = [];
-    cluster.pass(150, (one) => {
+    cluster.pass(250, (one) => {
       if (one.to === leader.id) answers.push(one);
       return one.to !== leader.id;
     });

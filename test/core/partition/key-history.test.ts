@@ -160,7 +160,8 @@ describe('a read as of a time', () => {
         leavesPlaceholder: true,
       });
     });
-    const told = (outcome: { code: number; revision: number }) => (outcome.code === KeyValueCode.got ? outcome.revision : outcome.code);
+    const told = (outcome: { code: number; revision: number }) =>
+      outcome.code === KeyValueCode.got ? outcome.revision : outcome.code;
     const { doesNotExist, errored } = KeyValueCode;
 
     expect(historyOf(partition)).toEqual([4, 3, 2, 0]);

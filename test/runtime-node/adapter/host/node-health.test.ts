@@ -62,15 +62,15 @@ it('overload is reported when the event loop has no idle time, and ends two seco
     () => ({ ...total }),
   );
 
-  for (const active of [150, 240, 100, 250, ...Array<number>(12).fill(100)]) {
+  for (const active of [120, 190, 100, 200, ...Array<number>(12).fill(100)]) {
     total.active += active;
-    total.idle += 250 - active;
-    vi.advanceTimersByTime(250);
+    total.idle += 200 - active;
+    vi.advanceTimersByTime(200);
   }
   stop();
 
   expect(reports).toEqual([
-    [true, 500],
-    [false, 3_000],
+    [true, 400],
+    [false, 2_800],
   ]);
 });

@@ -1,7 +1,8 @@
 /** Admission by the queueing delay, against a node that is modelled in fake time. */
 
-import { beforeEach, expect, it, vi } from 'vitest';
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 
+import { TICK_MS } from '../../../../runtime-node/adapter/support/tick.js';
 import { DelayGate, type DelayGateOptions } from '../../../../runtime-node/service/http/delay-gate.js';
 import { useVirtualTimers, type VirtualTimers } from '../../adapter/support/virtual-timers.js';
 
@@ -126,10 +127,10 @@ it('an idle node is not late, so it serves a caller that does not wait for its a
   await timers.advance(1_000);
   const ticks: (() => void)[] = [];
   vi.stubGlobal('setInterval', (tick: () => void) => (ticks.push(tick), { unref: () => undefined }));
-  gate.keepTime();
+  onTestFinished(gate.keepTime());
 
-  for (let ms = 0; ms < 3_000; ms += 100) {
-    await timers.advance(100);
+  for (let ms = 0; ms < 3_000; ms += TICK_MS + 10) {
+    await timers.advance(TICK_MS + 10);
     for (const tick of ticks) tick();
   }
 

@@ -55,7 +55,7 @@ describe('a stalled disk', () => {
     expect(events).toEqual([
       ['disk-stalled', 10_000],
       ['disk-stalled', 70_000],
-      ['disk-answers', 80_500],
+      ['disk-answers', 80_200],
     ]);
   });
 });

@@ -21,8 +21,8 @@ function watched() {
   onTestFinished(watchSpareCpu(host, () => busyMs));
   return (writes: number, ...shares: readonly number[]) => {
     waiting.length = writes;
-    busyMs = busyMs.map((ms, thread) => ms + 250 * (shares[thread] ?? 0));
-    vi.advanceTimersByTime(250);
+    busyMs = busyMs.map((ms, thread) => ms + 200 * (shares[thread] ?? 0));
+    vi.advanceTimersByTime(200);
     return [...reports];
   };
 }

@@ -144,8 +144,8 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       'an idle node drops a request whose caller does not wait',
       edit(
         'runtime-node/service/http/delay-gate.ts',
-        '() => this.advance(performance.now()), INTERVAL_MS',
-        '() => 0',
+        'onTick(() => this.advance(performance.now()))',
+        'onTick(() => 0)',
       ),
     ),
     bug(
