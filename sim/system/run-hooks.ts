@@ -308,6 +308,9 @@ export function loadOf<Settings, Q, A>(
   };
 }
 
+/** Draws without a salt count from here, above the salts of the author, the operator and an arbitrary. */
+const FIRST_FRESH_SALT = 2_000_000;
+
 /** The `number`th operation of a client. Its random draws do not depend on earlier operations. */
 export function drawOperation<Settings, Q, A>(
   workload: Workload<Settings, Q, A>,
@@ -318,7 +321,8 @@ export function drawOperation<Settings, Q, A>(
 ): unknown {
   // Few workloads read the list, and it grows with each operation.
   let earlier: readonly Operation<unknown, A>[] | undefined;
-  const below = (n: number, salt: number): number => drawBelow(client.stream, n, number, 16 + salt);
+  let freshSalt = FIRST_FRESH_SALT;
+  const below = (n: number, salt = freshSalt++): number => drawBelow(client.stream, n, number, 16 + salt);
   const isExtra = number > operationsPerClient || (clients > 0 && client.number > clients);
   return callAuthored('clients.ask', () =>
     workload.next({

@@ -9,7 +9,7 @@ import type { ClientContext, ClientOptions, Judgement, Workload } from './worklo
 export interface ClientsOf<Settings, Request, Answer> extends ClientOptions<Request, Answer> {
   /**
    * An arbitrary of fast-check for the requests, or a function that returns a client's `number`th request or an arbitrary for it.
-   * `below(n, salt)` draws a whole number from [0, n).
+   * `below(n)` draws a whole number from [0, n).
    */
   readonly ask: Arbitrary<Request> | Asking<Settings, Request>['ask'];
   /** A request that follows from earlier answers, such as the release of a lock with its token. Undefined leaves the choice to `ask`. */
@@ -28,7 +28,7 @@ interface Asking<Settings, Request> {
   ask(
     client: number,
     number: number,
-    below: (n: number, salt: number) => number,
+    below: (n: number, salt?: number) => number,
     settings: Settings,
   ): Arbitrary<Request> | Request;
 }

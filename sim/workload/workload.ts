@@ -24,8 +24,8 @@ export interface ClientContext<Settings, Input, Answer> {
   readonly client: number;
   /** The number of the client's operation, from 1. No other operation of the run has the same client and number. Numbers may have gaps. */
   readonly number: number;
-  /** Draws a whole number from [0, n). Give each draw of an operation its own `salt`. */
-  readonly below: (n: number, salt: number) => number;
+  /** Draws a whole number from [0, n). Each call is a new draw. Calls with the same `salt` share one. */
+  readonly below: (n: number, salt?: number) => number;
   readonly settings: Settings;
   /** How many nodes there are. */
   readonly nodes: number;

@@ -57,7 +57,7 @@ export function withOperator<Settings, Request, Answer, Input>(
           : callAuthored('the operator', () =>
               ask({
                 ...context,
-                below: (n, salt) => below(n, FIRST_SALT + salt),
+                below: (n, salt) => below(n, salt === undefined ? undefined : FIRST_SALT + salt),
                 earlier: ofOperator(earlier),
               }),
             );

@@ -28,6 +28,15 @@ it('a function may return an arbitrary', () => {
   expect(new Set(requestsOf({ ask: (client: number) => fc.constant(client) }))).toEqual(new Set([1, 2]));
 });
 
+it('each draw without a salt is a new one, and draws with the same salt agree', () => {
+  const draws = requestsOf({
+    ask: (_client, _number, below) => [below(1e9), below(1e9), below(1e9, 0), below(1e9, 0)],
+  }) as readonly number[][];
+
+  expect(new Set(draws.map((four) => new Set(four).size))).toEqual(new Set([3]));
+  expect(draws.map((four) => four[2])).toEqual(draws.map((four) => four[3]));
+});
+
 it('anything else is refused', () => {
   expect(() => requestsOf({ ask: ['get'] as never })).toThrow('an arbitrary of fast-check');
 });

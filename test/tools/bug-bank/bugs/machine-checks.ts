@@ -127,6 +127,13 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/findings/of-machines.ts', "state changes': 'untested'", "state changes': 'advice'"),
     ),
   ],
+  'test/sim/workload/arbitrary-requests.test.ts': [
+    bug(
+      'draws-without-salt-equal',
+      'the draws of one request are equal unless each has a salt',
+      edit('sim/system/run-hooks.ts', 'salt = freshSalt++', 'salt = freshSalt'),
+    ),
+  ],
   'test/sim/page/failure.test.ts': [
     bug(
       'player-has-own-clock',
