@@ -3,78 +3,127 @@
 import type { Argument, Command, Option } from 'commander';
 
 import { createProgram } from '../../../runtime-node/cli/program.js';
+import { FLAG_SETS, type FlagSet } from './flag-sets.js';
 import { code, codeBlock, escaped, linkTo, page, table } from './markdown.js';
 
-const FLAG_HEADER = ['Flag', 'Meaning', 'Variable'];
-const SHARED_FLAGS = 'Shared flags';
-/** A flag that this number of commands share with the same text is described only once. */
+const SINGLE_FLAGS = 'Single flags';
+/** A flag outside the sets is described only once if this number of commands have it with the same text. */
 const MIN_SHARING_COMMANDS = 8;
+const EXIT_CODES = /^Exit codes:.*(\n.+)*/m;
+
+/** What the page says only once. */
+interface Shared {
+  /** By title. */
+  readonly sets: ReadonlyMap<string, readonly Option[]>;
+  readonly singles: readonly Option[];
+  /** The text that each command's help prints after the flags: notes, exit codes and examples. */
+  readonly notes: ReadonlyMap<Command, string>;
+}
 
 export async function commandsPage(): Promise<string> {
   const program = await createProgram();
-  const shared = sharedFlagsOf(program);
+  const commands = commandsBelow(program);
+  const sets = new Map(FLAG_SETS.map((set) => [set.title, flagsOfSet(set, commands)]));
+  const singles = singleFlagsOf(commands.flatMap((command) => flagsOutside(sets, command)));
+  const notes = new Map(commands.map((command) => [command, notesOf(command)]));
+  return page('Commands', [
+    '`wavetank COMMAND --help` prints the same for one command. A subcommand has the exit codes of its command, unless it lists its own.',
+    ...overviewOf(program),
+    '## Shared flags',
+    'Several commands take these flags. The section of each command says which of them it takes.',
+    ...[...sets, [SINGLE_FLAGS, singles] as const].flatMap(([title, flags]) => [
+      `### ${title}`,
+      tableOf([], flags),
+    ]),
+    ...commands.flatMap((command) => sectionOf(command, { sets, singles, notes })),
+  ]);
+}
+
+function overviewOf(program: Command): readonly string[] {
   const groups = new Map<string, Command[]>();
   for (const command of visibleCommands(program)) {
     const group = command.helpGroup().replace(/:$/, '') || 'Commands';
     groups.set(group, [...(groups.get(group) ?? []), command]);
   }
-  return page('Commands', [
-    '`wavetank COMMAND --help` prints the same for one command.',
-    ...[...groups].flatMap(([group, commands]) => [
-      `**${group}**`,
-      table(
-        ['Command', 'Purpose'],
-        commands.map((command) => [
-          linkTo(pathOf(command), code(command.name())),
-          escaped(command.summary() || command.description()),
-        ]),
-      ),
-    ]),
-    `## ${SHARED_FLAGS}`,
-    table(FLAG_HEADER, [...shared.values()].map(rowOf)),
-    ...visibleCommands(program).flatMap((command) => sectionsOf(command, '##', shared)),
-  ]);
-}
-
-function sectionsOf(command: Command, level: string, shared: ReadonlyMap<string, Option>): readonly string[] {
-  const help = command.createHelp();
-  const own = visibleFlags(command).filter((flag) => !shared.has(keyOf(flag)));
-  const others = visibleFlags(command)
-    .filter((flag) => shared.has(keyOf(flag)))
-    .map(({ long = '' }) => code(long));
-  return [
-    `${level} ${pathOf(command)}`,
-    escaped(command.description()),
-    codeBlock('text', help.commandUsage(command)),
+  return [...groups].map(([group, commands]) =>
     table(
-      ['Argument', 'Meaning'],
-      help.visibleArguments(command).map((argument) => [code(argument.name()), meaningOf(argument)]),
+      [group, 'Purpose'],
+      commands.map((command) => [
+        linkTo(pathOf(command), code(command.name())),
+        escaped(command.summary() || command.description()),
+      ]),
     ),
-    table(FLAG_HEADER, own.map(rowOf)),
-    others.length === 0 ? '' : `${linkTo(SHARED_FLAGS)}: ${others.join(', ')}.`,
-    notesOf(command),
-    ...visibleCommands(command).flatMap((subcommand) => sectionsOf(subcommand, '###', shared)),
+  );
+}
+
+function sectionOf(command: Command, { sets, singles, notes }: Shared): readonly string[] {
+  const help = command.createHelp();
+  const outside = flagsOutside(sets, command);
+  const own = outside.filter((flag) => !includes(singles, flag));
+  const others = [
+    ...setsOf(sets, command).map(([title]) => linkTo(title, title.toLowerCase())),
+    ...outside.filter((flag) => !own.includes(flag)).map(({ long = '' }) => linkTo(SINGLE_FLAGS, code(long))),
+  ];
+  const usage = help.commandUsage(command).replace(' [options]', '');
+  const text = withoutRepeatedExitCodes(command, notes);
+  return [
+    `${command.parent?.parent ? '###' : '##'} ${pathOf(command)}`,
+    `${code(usage)}: ${escaped(command.description())}`,
+    tableOf(help.visibleArguments(command), own),
+    others.length === 0 ? '' : `Shared flags: ${others.join(', ')}.`,
+    text === '' ? '' : codeBlock('text', text),
   ];
 }
 
-function sharedFlagsOf(program: Command): ReadonlyMap<string, Option> {
-  const flagsOf = (command: Command): readonly Option[] => [
-    ...visibleFlags(command),
-    ...visibleCommands(command).flatMap(flagsOf),
-  ];
-  const flags = flagsOf(program);
+/** @throws Error if the set has no flags. */
+function flagsOfSet({ title, command, flags }: FlagSet, commands: readonly Command[]): readonly Option[] {
+  const found = commands
+    .filter((each) => pathOf(each) === `wavetank ${command}`)
+    .flatMap(visibleFlags)
+    .filter(({ long = '' }) => flags.test(long));
+  if (found.length === 0) throw new Error(`"${title}" has no flags: correct flag-sets.ts`);
+  return found;
+}
+
+function setsOf(sets: Shared['sets'], command: Command): readonly (readonly [string, readonly Option[]])[] {
+  return [...sets].filter(([, flags]) => flags.every((flag) => includes(visibleFlags(command), flag)));
+}
+
+/** The flags of a command that none of its sets has. */
+function flagsOutside(sets: Shared['sets'], command: Command): readonly Option[] {
+  const inSets = setsOf(sets, command).flatMap(([, flags]) => flags);
+  return visibleFlags(command).filter((flag) => !includes(inSets, flag));
+}
+
+function singleFlagsOf(flags: readonly Option[]): readonly Option[] {
   const keys = flags.map(keyOf);
   const isShared = (flag: Option): boolean =>
     keys.filter((key) => key === keyOf(flag)).length >= MIN_SHARING_COMMANDS;
   // Two shared flags with one name could not be told apart, so only the first one counts.
-  const shared = flags
+  return flags
     .filter(isShared)
     .filter((flag, index, all) => all.findIndex(({ long }) => long === flag.long) === index);
-  return new Map(shared.map((flag) => [keyOf(flag), flag]));
+}
+
+function includes(flags: readonly Option[], flag: Option): boolean {
+  return flags.some((each) => each.long === flag.long && keyOf(each) === keyOf(flag));
 }
 
 function keyOf(flag: Option): string {
   return rowOf(flag).join('\n');
+}
+
+/** The table has a column for environment variables only if a flag has one. */
+function tableOf(inputs: readonly Argument[], flags: readonly Option[]): string {
+  const columns = flags.some(({ envVar }) => envVar !== undefined) ? 3 : 2;
+  const rows = [
+    ...inputs.map((input) => [code(input.name()), meaningOf(input), '']).filter(([, text]) => text !== ''),
+    ...flags.map(rowOf),
+  ];
+  return table(
+    [inputs.length > 0 ? 'Argument' : 'Flag', 'Meaning', 'Variable'].slice(0, columns),
+    rows.map((row) => row.slice(0, columns)),
+  );
 }
 
 function rowOf(flag: Option): readonly string[] {
@@ -97,13 +146,27 @@ function meaningOf(input: Argument | Option): string {
   return escaped(notes.length === 0 ? description : `${description} (${notes.join('; ')})`);
 }
 
-/** The text that the command's help prints after the flags: examples and exit codes. */
 function notesOf(command: Command): string {
   let text = '';
   command.configureOutput({ writeOut: (part) => (text += part) }).configureHelp({ formatHelp: () => '' });
   command.outputHelp();
-  const notes = text.replace(/^\n+/, '').trimEnd();
-  return notes === '' ? '' : codeBlock('text', notes);
+  return text;
+}
+
+/** A subcommand's notes lose the exit codes that its command has too. */
+function withoutRepeatedExitCodes(command: Command, notes: Shared['notes']): string {
+  const own = notes.get(command) ?? '';
+  const inherited = EXIT_CODES.exec((command.parent && notes.get(command.parent)) ?? '')?.[0];
+  return own
+    .replace(EXIT_CODES, (codes) => (codes === inherited ? '' : codes))
+    .replace(/\n{3,}/g, '\n\n')
+    .replace(/^\n+/, '')
+    .trimEnd();
+}
+
+/** Each command is followed by its subcommands. */
+function commandsBelow(parent: Command): readonly Command[] {
+  return visibleCommands(parent).flatMap((command) => [command, ...commandsBelow(command)]);
 }
 
 function visibleFlags(command: Command): readonly Option[] {

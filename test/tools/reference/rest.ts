@@ -17,6 +17,8 @@ const COMMON_FIELDS = [
   'readTimestamp',
   'readMode',
 ];
+/** Fields that the answers with a result code have. They are named once. */
+const COMMON_ANSWER = ['type', 'reason', 'retryAfterMs'].map(code);
 
 export function restPage(): Promise<string> {
   const descriptions = describeRoutes();
@@ -40,11 +42,12 @@ export function restPage(): Promise<string> {
       `## ${COMMON}`,
       'A `time` is an object `{"n":NODE,"l":MILLISECONDS,"c":COUNTER}`.',
       table(HEADER, common),
+      'An answer with a result code has the fields `type`, `reason` and `retryAfterMs`. Each route names its other fields.',
       ...groups.flatMap((group) => [
         `## ${group}`,
         ...routes
           .filter((route) => route.group === group)
-          .flatMap((route) => sectionOf(route, descriptions, common)),
+          .flatMap((route) => sectionOf(route, routes, descriptions, common)),
       ]),
     ]),
   );
@@ -52,6 +55,7 @@ export function restPage(): Promise<string> {
 
 function sectionOf(
   route: DocumentedRoute,
+  routes: readonly DocumentedRoute[],
   descriptions: Descriptions,
   common: readonly (readonly string[])[],
 ): readonly string[] {
@@ -59,7 +63,9 @@ function sectionOf(
   const rows = rowsOf(body ?? query ?? {}, descriptions);
   const isCommon = (row: readonly string[]): boolean => common.some((one) => one.join() === row.join());
   const shared = rows.filter(isCommon).map(([name]) => name);
-  const fields = answer && fieldsOf(answer, descriptions);
+  const own = rows.filter((row) => !isCommon(row));
+  const first = routes.find((other) => rowsOf(other.body ?? {}, descriptions).join() === rows.join());
+  const sameAs = own.length > 1 && first !== route ? first : undefined;
   const search = new URLSearchParams(example as Record<string, string>).toString();
   return [
     `### ${method} ${path}`,
@@ -69,14 +75,24 @@ function sectionOf(
       : body === undefined
         ? codeBlock('text', `${path}?${search}`)
         : codeBlock('json', JSON.stringify(example)),
-    table(
-      query === undefined ? HEADER : ['Query parameter', ...HEADER.slice(1)],
-      rows.filter((row) => !isCommon(row)),
-    ),
-    [shared.length > 0 && `${linkTo(COMMON)}: ${shared.join(', ')}.`, fields && `Answer: ${fields}.`]
+    sameAs ? '' : table(query === undefined ? HEADER : ['Query parameter', ...HEADER.slice(1)], own),
+    [
+      sameAs && `It takes the fields of ${linkTo(`${sameAs.method} ${sameAs.path}`)}.`,
+      !sameAs && shared.length > 0 && `${linkTo(COMMON)}: ${shared.join(', ')}.`,
+      answer && answerText(fieldsOf(answer, descriptions)),
+    ]
       .filter(Boolean)
       .join(' '),
   ];
+}
+
+function answerText(fields: string): string {
+  const names = fields.split(', ');
+  const hasResultCode = COMMON_ANSWER.every((name) => names.includes(name));
+  const shown = hasResultCode
+    ? ['result code', ...names.filter((name) => !COMMON_ANSWER.includes(name))]
+    : names;
+  return fields && `Answer: ${shown.join(', ')}.`;
 }
 
 function rowsOf(schema: Schema, descriptions: Descriptions): readonly (readonly string[])[] {
@@ -93,6 +109,8 @@ function typeOf(schema: Schema, descriptions: Descriptions): string {
   if (schema.format === 'byte') return 'base64';
   if (schema.$ref?.endsWith('/Time') === true) return 'time';
   if (schema.enum !== undefined) return schema.enum.map((value) => code(JSON.stringify(value))).join(', ');
+  if (schema.anyOf !== undefined)
+    return [...new Set(schema.anyOf.map((one) => typeOf(one, descriptions)))].filter(Boolean).join(' or ');
   if (schema.items === undefined)
     return [schema.type]
       .flat()

@@ -24,7 +24,13 @@ const FAILURES = {
     'Send the request again. A write may have taken effect, so keep its operation id. The writes of a batch have none: read their keys first.',
 };
 
-const KEYS: Record<keyof typeof KeyValueCode, string> = {
+/** The texts of a service's codes, without those that have the name and the number of a common failure. */
+type OwnTexts<Codes extends Pick<typeof KeyValueCode, keyof typeof FAILURES>> = Record<
+  Exclude<keyof Codes, keyof typeof FAILURES>,
+  string
+>;
+
+const KEYS: OwnTexts<typeof KeyValueCode> = {
   set: 'The key was written.',
   notSet: 'A condition of the write was not met.',
   extended: 'The key has its new time to live.',
@@ -32,10 +38,9 @@ const KEYS: Record<keyof typeof KeyValueCode, string> = {
   deleted: 'The key was deleted.',
   exists: 'The key exists.',
   doesNotExist: 'The key does not exist, or has expired.',
-  ...FAILURES,
 };
 
-const LOCKS: Record<keyof typeof LockCode, string> = {
+const LOCKS: OwnTexts<typeof LockCode> = {
   locked: 'The owner has the lock.',
   busy: 'Another owner has the lock.',
   extended: 'The lock has its new lease.',
@@ -44,7 +49,6 @@ const LOCKS: Record<keyof typeof LockCode, string> = {
   lockDoesNotExist: 'Nobody has the lock.',
   invalidOwner: 'The lock belongs to another owner.',
   aborted: 'The cluster gave the operation up.',
-  ...FAILURES,
 };
 
 const SEQUENCES: Record<keyof typeof SequenceCode, string> = {
@@ -58,16 +62,15 @@ const SEQUENCES: Record<keyof typeof SequenceCode, string> = {
   error: FAILURES.errored,
 };
 
-const HOLDS: Record<keyof typeof HoldCode, string> = {
+const HOLDS: OwnTexts<typeof HoldCode> = {
   set: 'The hold was acquired or renewed.',
   got: 'The answer has the earliest time that is held.',
   released: 'The hold was released.',
   doesNotExist: 'The hold never existed, was released, or has expired.',
   limitReached: 'No more holds are allowed, in all or for this holder.',
-  ...FAILURES,
 };
 
-const TRANSACTIONS: Record<keyof typeof SessionCode, string> = {
+const TRANSACTIONS: OwnTexts<typeof SessionCode> = {
   set: 'The transaction was started.',
   operated: 'The operation was executed. Routes for keys answer with its own code instead.',
   locked: 'The transaction has the lock.',
@@ -80,7 +83,6 @@ const TRANSACTIONS: Record<keyof typeof SessionCode, string> = {
   admissionRefused: 'Too many transactions are under way. Nothing was started.',
   mutationLimitReached:
     'The operation would write or lock too many keys. It wrote nothing, and the transaction stays open.',
-  ...FAILURES,
 };
 
 const SCRIPTS: Record<Exclude<keyof typeof ScriptCode, keyof typeof KeyValueCode>, string> = {
@@ -217,6 +219,12 @@ export function resultCodesPage(): Promise<string> {
   return Promise.resolve(
     page('Result codes', [
       'Answers have their result code in `type` (REST) or `Type` (gRPC). Each service has its own numbers. In REST, `reason` explains a refusal.',
+      ...numbered(
+        'Common failures',
+        KeyValueCode,
+        FAILURES,
+        'All services except sequences share these codes.',
+      ),
       ...numbered('Keys', KeyValueCode, KEYS),
       ...numbered('Locks', LockCode, LOCKS),
       ...numbered('Sequences', SequenceCode, SEQUENCES),
