@@ -22,7 +22,7 @@ import { rangesOf, type PartitionMap } from '../../../core/placement/partition-m
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { routeKey } from '../../../core/placement/routing.js';
 import type { Reference } from '../check/reference.js';
-import { isArmedBy, type KeyFact } from '../check/reference/keys.js';
+import { isArmedBy, versionsKept, type KeyFact } from '../check/reference/keys.js';
 import { sameBytes, stateAt } from '../check/reference/timeline.js';
 import { PropertyBroken } from '../../world/state.js';
 import { historiesOf, lastWithin, type History, type KeyMoment } from './key-histories.js';
@@ -175,7 +175,7 @@ function losesHistory(histories: ReadonlyMap<string, History>, at: Timestamp): b
 function mayBeLost(history: History, revision: number): boolean {
   const { state: last } = history.at(-1) as KeyMoment;
   if (revision === last.revision) return false;
-  return revision <= last.mayBeGone || !last.kept.some((kept) => kept.revision === revision);
+  return revision <= last.mayBeGone || !versionsKept(last).some((kept) => kept.revision === revision);
 }
 
 function checkPolicies({ backup, fail }: Case, meta: Reference, { policies }: RestoredCluster): void {
@@ -297,7 +297,7 @@ function wrongKey(
   const { entry, versions } = found;
   // Versions that the store has removed since are allowed too, because an earlier backup of the chain may still have them.
   const reclaimed = history.flatMap(({ state }) => (state.revision <= fact.mayBeGone ? state : []));
-  const expected = [fact, ...fact.kept, ...reclaimed];
+  const expected = [fact, ...versionsKept(fact), ...reclaimed];
   if (entry.isStripped && entry.lapsedAt.node === 0) return 'lives without its value';
   for (const version of versions) {
     const truth = expected.find(({ revision }) => revision === version.revision);
@@ -309,7 +309,7 @@ function wrongKey(
     if (!isSame || compareTimestamps(truth.lastModified, version.lastModified) !== 0)
       return `differs in revision ${version.revision}`;
   }
-  const lost = fact.kept.find(
+  const lost = versionsKept(fact).find(
     ({ revision }) => !mayBeLost(history, revision) && !versions.some((each) => each.revision === revision),
   );
   if (lost !== undefined) return `lacks revision ${lost.revision}`;

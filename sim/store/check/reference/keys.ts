@@ -48,7 +48,7 @@ export interface KeyFact {
   /** Only its time to live ends it, and not its date. */
   readonly isUndated?: true | undefined;
   readonly before: Superseded | undefined;
-  /** The earlier versions that a replica keeps in full, newest first. */
+  /** The earlier versions that a replica keeps in full or as a placeholder, newest first. */
   readonly kept: readonly KeyFact[];
   /** The kept versions up to this revision may have been trimmed; -1 for none. */
   readonly mayBeGone: number;
@@ -96,6 +96,16 @@ function isNever({ node }: Timestamp): boolean {
 
 export function isThere(fact: KeyFact | undefined): fact is KeyFact {
   return fact !== undefined && !fact.deleted && isNever(fact.lapsedAt);
+}
+
+/** Only a placeholder is stripped but has not expired. */
+function isPlaceholder(fact: KeyFact | undefined): boolean {
+  return isThere(fact) && fact.isStripped === true;
+}
+
+/** The earlier versions that a replica keeps, without placeholders. */
+export function versionsKept({ kept }: KeyFact): readonly KeyFact[] {
+  return kept.filter((fact) => !isPlaceholder(fact));
 }
 
 /** Returns the model's state of a key, or undefined if replicas have removed the key's entry. */
@@ -357,10 +367,10 @@ function keptAfter(fact: KeyFact, { paged }: Moment): readonly KeyFact[] {
   return paged ? all : all.slice(0, MAX_HISTORY);
 }
 
-/** The versions that are kept when a write without history replaces `fact`. Only a placeholder is stripped but has not expired. */
+/** The versions that are kept when a write without history replaces `fact`. */
 function keptWithout(fact: KeyFact, moment: Moment): readonly KeyFact[] {
   const [newest] = fact.kept;
-  if (!moment.leavesPlaceholder || (isThere(newest) && newest.isStripped)) return fact.kept;
+  if (!moment.leavesPlaceholder || isPlaceholder(newest)) return fact.kept;
   const never = ZERO_TIMESTAMP;
   return keptAfter(
     { ...fact, value: null, deleted: false, expires: never, lapsedAt: never, isStripped: true },
