@@ -28,6 +28,8 @@ export interface EntityRecord {
   readonly caller?: string;
   /** Only in the first record after a restore or a recovery, whose revision has jumped: the revision before it. */
   readonly follows?: number;
+  /** The revision before the entity's first one. Absent if that one is 0, and for an entity that was created before cluster version 9. */
+  readonly createdAfter?: number;
   /** The undelivered messages and open calls, in the order of their ids. `outbox`, `handled` and `events` are absent when empty. */
   readonly outbox?: readonly Outgoing[];
   readonly handled?: readonly Handled[];

@@ -155,11 +155,13 @@ function summaryOf(value: Uint8Array): Pick<StoredRecord, 'count' | 'bytes'> & {
 }
 
 /**
- * The revision before the entity's first one since its last `destroy`; `FROM_THE_START` if the search finds no such border.
- * Retention always keeps the newest `MAX_HISTORY` revisions of a live key, so a missing one among those means that the key was
- * removed.
+ * The revision before the entity's first one since its last `destroy`; `FROM_THE_START` if there is no such border. Records
+ * before cluster version 9 do not say it, so they need a search. Retention always keeps the newest `MAX_HISTORY` revisions of a live
+ * key, so a missing one among those means that the key was removed.
  */
 function* beforeFirst(key: string, newest: Found): Reading<number> {
+  const createdAfter = newest.value && recordOf(newest.value).createdAfter;
+  if (createdAfter !== undefined) return createdAfter;
   let later = newest;
   for (let back = 1; back <= MAX_REVISIONS; back += 1) {
     const revision = (later.value && recordOf(later.value).follows) ?? later.revision - 1;

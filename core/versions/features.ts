@@ -35,6 +35,8 @@ export const FEATURES = {
   fullDisks: 9,
   // The record of an entity has the digest of the shape of `initial`.
   entityShapes: 9,
+  // The record of an entity says after which revision the entity was created.
+  entityStarts: 9,
   // A replicated service keeps idempotency keys by user. The header `Idempotency-Key` is itself the key, and not its digest with the command.
   userKeys: 9,
 } as const;

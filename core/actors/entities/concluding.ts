@@ -7,7 +7,7 @@ import { equalBytes } from '../../data/equal-bytes.js';
 import { fifoPop } from '../../collections/fifo.js';
 import { mapDelete, mapSet } from '../../collections/ordered-map.js';
 import { outboxChanges } from '../../entities/outbox-changes.js';
-import type { EntityRecord, Outgoing } from '../../entities/record.js';
+import { isDestroyed, type EntityRecord, type Outgoing } from '../../entities/record.js';
 import { entityNamed } from '../../machine/entity.js';
 import { revision } from '../../machine/units.js';
 import { KeyValueCode, SetFlag, type SetOperation } from '../../operations/command.js';
@@ -15,6 +15,7 @@ import { parseEntityKey } from '../../operations/entity-command.js';
 import { describeOperation, refusal } from '../../operations/operation.js';
 import { revisionFloorOf } from '../../partition/dead/removed.js';
 import type { RetryRecord } from '../../partition/retry-table.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { encodeEntityRecord } from '../../wire/records/entity-record.js';
 import { divideRecord } from '../../wire/records/entity-rows.js';
 import { executed, overloaded } from '../answer.js';
@@ -119,11 +120,13 @@ function propose(
   const { stored, rows, layout } = divideRecord(place.key, before, record, changes);
   const floor = revisionFloorOf(groupView(turn, place.group).partition, before.revision);
   const follows = floor > before.revision && before.exists ? before.revision : undefined;
+  const createdAfter = creationOf(turn, before, floor);
   const head: Head = {
     record,
     layout,
     revision: revision(floor + 1),
     exists: true,
+    createdAfter,
     ...journalAfter(before, record),
   };
   noteUndelivered(own, place.group, changes.added, true);
@@ -134,7 +137,11 @@ function propose(
     calls: mapSet(calls, call.requestId, { ...call, result: head, sent: changes.added }),
     writing: writing + 1,
   });
-  const write = writeOf(place, before, encodeEntityRecord(withDigestOf(call, following(follows, stored))));
+  const write = writeOf(
+    place,
+    before,
+    encodeEntityRecord(withDigestOf(call, placed(stored, follows, createdAfter))),
+  );
   const expiresMs = lifetimeOf(turn, stored);
   const failedAs = hasFailed(before.record, record) ? call.callId : undefined;
   const entity =
@@ -191,10 +198,25 @@ function withDigestOf({ sentDigest }: Call, record: EntityRecord): EntityRecord 
   return sentDigest === undefined ? rest : { ...rest, sentDigest };
 }
 
-function following(follows: number | undefined, record: EntityRecord): EntityRecord {
-  if (follows === record.follows) return record;
-  const { follows: _, ...rest } = record;
-  return follows === undefined ? rest : { ...rest, follows };
+/** The `createdAfter` of the record that follows `head`. @param floor the revision before that record's own. */
+function creationOf(turn: Turn, head: Head, floor: number): number | undefined {
+  if (head.exists && !isDestroyed(head.record)) return head.createdAfter;
+  return floor >= 0 && isEnabled(turn, 'entityStarts') ? floor : undefined;
+}
+
+/** The record with its place among the revisions of its key. */
+function placed(
+  record: EntityRecord,
+  follows: number | undefined,
+  createdAfter: number | undefined,
+): EntityRecord {
+  if (follows === record.follows && createdAfter === record.createdAfter) return record;
+  const { follows: _, createdAfter: __, ...rest } = record;
+  return {
+    ...rest,
+    ...(follows !== undefined && { follows }),
+    ...(createdAfter !== undefined && { createdAfter }),
+  };
 }
 
 function refuse(

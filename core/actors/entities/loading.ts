@@ -84,7 +84,15 @@ function complete(turn: Turn, own: Entities, place: EntityPlace, loading: Loadin
     pages.flat(),
   );
   const journalBytes = record.journal?.reduce((sum, row) => sum + row.length, 0) ?? 0;
-  const head = { record, layout, revision, exists, journalBytes, replayed: 0 };
+  const head = {
+    record,
+    layout,
+    revision,
+    exists,
+    createdAfter: record.createdAfter,
+    journalBytes,
+    replayed: 0,
+  };
   activate(turn, own, place, head, lastModified);
 }
 

@@ -141,6 +141,8 @@ export interface Head extends WholeRecord {
   readonly revision: Revision;
   /** False while the key is absent or has expired. */
   readonly exists: boolean;
+  /** As in the stored record. A handler's result lacks it. */
+  readonly createdAfter: number | undefined;
   readonly journalBytes: number;
   /** The number of rows of a workflow's journal that have been replayed into its generator (`entities/workflow-host.ts`). */
   readonly replayed: number;

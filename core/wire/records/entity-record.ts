@@ -146,6 +146,7 @@ export const ENTITY_RECORD = hotMessage<Omit<EntityRecord, 'journal'>>('EntityRe
   rows: optionalPart(19, ROW_COUNTS),
   follows: explicitUnsigned(20), // The revision before this one, if revisions have jumped.
   shape: optional(unsigned(21, positive)), // The digest of the shape of `initial` in the code that wrote the state.
+  createdAfter: explicitUnsigned(22), // The revision before the entity's first one. Earlier ones belong to a destroyed entity.
 });
 
 /** The value of the row that an entity keeps for an idempotency key. */

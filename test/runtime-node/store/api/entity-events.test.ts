@@ -66,6 +66,17 @@ describe.each([
   });
 });
 
+it('a subscription from the start skips an earlier entity of the id, however long ago that was destroyed', async () => {
+  await using client = await startEmbedded({ entities: [feed], timeoutMs: 120_000 });
+  const entity = client.entity(feed, 'reused');
+  for (const message of [[1n], 'destroy', [2n]] as const) await entity.ask(message as bigint[] | 'destroy');
+  await Promise.all(Array.from({ length: 300 }, () => entity.ask([])));
+
+  const first = await entity.subscribe({ after: -1 })[Symbol.asyncIterator]().next();
+
+  expect(first.value).toEqual({ revision: 2, event: 2n });
+});
+
 it('a list has pages, and a subscription says when retention has removed its events', async () => {
   const tuning = { persistentRevisionRetentionCount: 1, persistentRevisionCleanupMs: 20 };
   await using node = await startEmbedded({ entities: [feed], partitions: 1, tuning, timeoutMs: 120_000 });

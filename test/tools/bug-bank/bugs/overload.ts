@@ -154,6 +154,25 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/service/http/delay-gate.ts', 'this.options.isPeerBusy?.() === true', 'false'),
     ),
   ],
+  'test/runtime-node/adapter/support/tick.test.ts': [
+    bug(
+      'timer-for-each-check',
+      'each periodic check wakes the process by itself',
+      edit('runtime-node/adapter/support/tick.ts', 'tickers.get(setInterval) ?? ', ''),
+    ),
+  ],
+  'test/core/node/sleeping.test.ts': [
+    bug(
+      'beats-too-seldom',
+      'quiescent groups get fewer than three beats in an election timeout',
+      edit('core/actors/consensus/liveness.ts', 'BEATS_IN_TIMEOUT = 3', 'BEATS_IN_TIMEOUT = 2'),
+    ),
+    bug(
+      'disagreement-waits-for-round',
+      'a leader lists its quiescent groups only with its next probe',
+      edit('core/actors/consensus/liveness.ts', 'link.disagrees && needsBeat(link)', 'false'),
+    ),
+  ],
   'test/runtime-node/store/limits/overload.test.ts': [
     bug(
       'refusal-is-unknown',

@@ -5,6 +5,13 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('runtime');
 
 export const READERS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/store/api/entity-events.test.ts': [
+    bug(
+      'events-of-earlier-entity',
+      'a subscription from the start gets the events of a destroyed entity with the same id',
+      edit('core/actors/entities/concluding.ts', "isEnabled(turn, 'entityStarts')", 'false'),
+    ),
+  ],
   'test/outside/database-readers.test.ts': [
     bug(
       'function-never-commits',
