@@ -1,6 +1,7 @@
 /** etcd and Wavetank take turns under the same load, which asks the leaders: first three nodes of each, then one. */
 
 import { execFileSync, spawnSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { openClientBanks } from './client-banks.js';
 import { offerCalls } from './closed-loop.js';
@@ -25,6 +26,8 @@ const ROUNDS = 2;
 /** The p99 of one steady window varies threefold, so each figure has seven, which is over 100 seconds. */
 const STEADY_ROUNDS = 7;
 const WARM_UP_SECONDS = 2;
+/** A new cluster gets this long to settle, and is then measured for as long. */
+const IDLE_SECONDS = 20;
 const SECOND_PORT = 23_100;
 
 type AnyOffer = Offer | TransferOffer | ContentionOffer;
@@ -187,6 +190,7 @@ async function contest(offers: readonly AnyOffer[], starts: Starts): Promise<Con
         : openGrpcWire(cluster.ports, { isRouted: true }));
       systems.push({ name, cluster, wire });
     }
+    notes.push(...(await Promise.all(systems.map(describeIdleCpu))));
     for (const { name, cluster, wire } of systems) {
       await offerLoad(wire, { work: 'put', outstanding: 256, count: FIRST_PUTS });
       const megabytes = Math.round((await cluster.residentBytes()) / 1e6);
@@ -208,6 +212,14 @@ async function contest(offers: readonly AnyOffer[], starts: Starts): Promise<Con
     for (const { wire } of systems) wire.close();
     await Promise.all(clusters.map((cluster) => cluster.stop()));
   }
+}
+
+async function describeIdleCpu({ name, cluster }: System): Promise<string> {
+  await sleep(1_000 * IDLE_SECONDS);
+  const before = await cluster.cpuSeconds();
+  await sleep(1_000 * IDLE_SECONDS);
+  const share = ((await cluster.cpuSeconds()) - before) / IDLE_SECONDS / cluster.ports.length;
+  return `${name}: an idle node uses ${(100 * share).toFixed(1)} % of a core.`;
 }
 
 function isEtcd(name: string): boolean {
