@@ -3,11 +3,11 @@
 import { describeReplay, failingLines } from '../../../../sim/sweep/comparison-summary.js';
 import { readableLog } from '../../../../sim/tester/processes/log-line.js';
 import { oneLine } from '../../../../sim/story/rows.js';
-import { builtFile } from '../entry.js';
 import { usesNext } from '../next-build.js';
 import { fieldsOf } from '../packages.js';
 import { WITHOUT_COMPARISON } from '../services.js';
 import { KINDS, SERVERS } from '../variables.js';
+import { buildMayFindFile, needsBuild } from './missing-build.js';
 import {
   complaintsOf,
   isOfLogin,
@@ -24,7 +24,6 @@ import {
   missesRequests,
   missingTable,
   readsVariable,
-  sourcesMissFile,
   strayAddresses,
   type Round,
 } from './round.js';
@@ -37,8 +36,6 @@ const OTHER_SERVERS: Readonly<Record<number, string>> = {
   9092: 'Kafka',
   27017: 'MongoDB',
 };
-const NEEDS_BUILD =
-  /(?<![/\w])build\b(?!\/)|(Cannot find|ENOENT|no such file).*\b(dist|out|generated|\.next|\.output)\//i;
 const MAX_ADDRESSES = 5;
 const MAX_WARNINGS = 5;
 const MAX_NAMES = 12;
@@ -153,15 +150,11 @@ function* causesOf(round: Round): Iterable<string> {
   if (table !== undefined)
     yield `Postgres says: ${table}. Give postgres() your SQL as \`schema\`, or your migration program as \`prepare\`.`;
   yield* loginCauses(evidence);
-  if (usesNext(project) && NEEDS_BUILD.test(complaints))
+  if (usesNext(project) && needsBuild(round))
     yield `The service needs its build. Run \`${tool.exec} next build\`.`;
-  else if ('build' in scripts && NEEDS_BUILD.test(complaints))
+  else if ('build' in scripts && needsBuild(round))
     yield `The service may need its build. Run \`${tool.name} run build\`.`;
-  else if (
-    'build' in scripts &&
-    sourcesMissFile(round) &&
-    builtFile(project.folder, guess.entry) === undefined
-  )
+  else if ('build' in scripts && buildMayFindFile(round))
     yield `Its sources miss a file that its build may find. Run \`${tool.name} run build\`, and then \`wavetank init --force --no-record\`.`;
   else if (/Cannot find (module|package)/i.test(complaints))
     yield `A module is missing. Run \`${tool.name} install\`, and what generates code.`;

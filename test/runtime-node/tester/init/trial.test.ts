@@ -211,6 +211,7 @@ it('sources that miss a file give way to their build, or the advice is to make i
   const files = {
     'package.json': '{ "scripts": { "build": "tsc", "start": "cd dist && node src/main.js" } }',
     'src/main.ts': '',
+    'a.json': '',
   };
   const service = ({ entry }: Guess) =>
     entry.endsWith('.js') ? WORKS : { failure: "ENOENT: open '/a.json'" };
@@ -220,6 +221,24 @@ it('sources that miss a file give way to their build, or the advice is to make i
 
   expect(unbuilt.advice).toEqual([expect.stringContaining('`npm run build`, and then')]);
   expect(built).toMatchObject({ result: 'works', guess: { entry: './dist/src/main.js', cwd: './dist' } });
+});
+
+it.each([
+  ["ENOENT: no such file or directory, open 'keys/private.pem'", 'tsc', false],
+  ["ENOENT: no such file or directory, open 'dist/openapi.json'", 'tsc', false],
+  ["Cannot find module './generated/client'", 'tsc', false],
+  ['TypeError: app.build is not a function\n    at build (src/main.ts:1:1)', 'tsc', false],
+  ["Cannot find module './generated/client'", 'prisma generate && tsc', true],
+  ["ENOENT: no such file or directory, open 'openapi.json'", 'tsc && spec --out openapi.json', true],
+  ["ENOENT: no such file or directory, stat 'web/dist/index.html'", 'vite build web', true],
+  ['Make a production build first.', 'tsc', true],
+])('a build is advised only with evidence: %j, with the script %j', async (failure, build, isAdvised) => {
+  const manifest = JSON.stringify({ scripts: { build, start: 'tsx src/main.ts' } });
+  const files = { 'package.json': manifest, 'src/main.ts': '', 'dist/other.js': '' };
+
+  const { advice } = await trial(files, () => ({ failure }));
+
+  expect(advice.join().includes('run build')).toBe(isAdvised);
 });
 
 it('a migration program that fails gives way to the files of SQL', async () => {

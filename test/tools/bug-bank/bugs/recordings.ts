@@ -183,6 +183,15 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/tester/init/trial.test.ts': [
     bug(
+      'build-for-any-file',
+      'a build is advised for any missing file',
+      edit(
+        'runtime-node/tester/init/trial/missing-build.ts',
+        'names.has(basename(path))',
+        'names.size + path.length > 0',
+      ),
+    ),
+    bug(
       'example-port-overruled',
       'the own port replaces the example for another service',
       edit(
