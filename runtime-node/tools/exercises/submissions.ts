@@ -17,7 +17,7 @@ import {
   writeFileSync,
   type Stats,
 } from 'node:fs';
-import { dirname, join, resolve, sep } from 'node:path';
+import { basename, dirname, join, resolve, sep } from 'node:path';
 import { packageFolder } from '../../adapter/support/package-folder.js';
 
 /** An entry of the teacher's folder: a student's folder, or a single file. */
@@ -35,6 +35,8 @@ interface Entry {
   readonly stats: Stats;
 }
 
+type Named = Omit<Entry, 'stats'>;
+
 export const SUBMISSION_LIMITS = { entries: 2_000, bytes: 10_000_000 } as const;
 
 const CODE = /\.m?[jt]s$/i;
@@ -44,7 +46,7 @@ const SOLUTION = /^solution\.m?[jt]s$/i;
 /** Code that a student has, and that is no solution. */
 const NO_SOLUTION = /^exercise\.m?[jt]s$|\.(?:test|config|d)\.m?[jt]s$/i;
 /** What tools and archives leave behind. */
-const OF_TOOLS = /^\.|^(?:node_modules|vendor|__MACOSX|Thumbs\.db|desktop\.ini)$/;
+const OF_TOOLS = /^\.|^(?:node_modules|vendor|__MACOSX|[Tt]humbs\.db|[Dd]esktop\.ini)$/;
 
 /**
  * The submissions in the order of their names.
@@ -62,7 +64,32 @@ export function submissionsIn(folder: string, except: string): readonly Submissi
     );
   if (found.length === 0)
     throw new Error(`${folder} has no submissions. Give each student a folder or a file in it`);
-  return found.map(({ name, path }) => ({ student: name, path }));
+  return withoutTopFolder(found).map(({ name, path }) => ({ student: name, path }));
+}
+
+/** An archive of the whole class may unpack into one folder. Its entries then take its place. */
+function withoutTopFolder(found: readonly Named[]): readonly Named[] {
+  try {
+    const [top, other] = found.filter(({ name, path }) => CODE.test(name) || !lstatSync(path).isFile());
+    if (top === undefined || other !== undefined || !lstatSync(top.path).isDirectory()) return found;
+    const inner = withoutTopFolder(namesIn(top.path));
+    return isClass(inner) ? found.flatMap((each) => (each === top ? inner : each)) : found;
+  } catch {
+    // `unpack` reports what cannot be read.
+    return found;
+  }
+}
+
+/** A student's project has one solution, or a `package.json`. A class has several folders with a solution, or only several files. */
+function isClass(entries: readonly Named[]): boolean {
+  if (entries.some(({ name }) => SOLUTION.test(name) || name === 'package.json')) return false;
+  const folders = entries.filter(
+    ({ path }) =>
+      lstatSync(path).isDirectory() &&
+      codeIn(path)?.some(({ name }) => SOLUTION.test(basename(name))) === true,
+  );
+  const files = entries.filter(({ name }) => CODE.test(name) && !NO_SOLUTION.test(name));
+  return (folders.length > 0 ? folders : files).length > 1;
 }
 
 /** @param project an empty folder. */
@@ -106,16 +133,15 @@ export function unpack({ student, path }: Submission, project: string): Unpacked
 
 /** Takes the topmost `solution` file, and TypeScript before its compiled form. Without one, it takes the only file that can be one. */
 function chooseSolution(paths: readonly string[]): Unpacked {
-  const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
   const depthOf = (path: string): number => path.split('/').length;
-  const named = paths.filter((path) => SOLUTION.test(nameOf(path)));
+  const named = paths.filter((path) => SOLUTION.test(basename(path)));
   const typed = named.filter((path) => /ts$/i.test(path));
   const best = typed.length > 0 ? typed : named;
   const least = Math.min(...best.map(depthOf));
   const candidates =
     best.length > 0
       ? best.filter((path) => depthOf(path) === least)
-      : paths.filter((path) => !NO_SOLUTION.test(nameOf(path)));
+      : paths.filter((path) => !NO_SOLUTION.test(basename(path)));
   const [solution, other] = candidates;
   if (solution === undefined) return { problem: 'It has no solution.ts.' };
   if (other === undefined) return { solution };
@@ -138,7 +164,7 @@ function codeIn(root: Buffer): readonly Entry[] | undefined {
   return files;
 }
 
-function namesIn(folder: Buffer): Omit<Entry, 'stats'>[] {
+function namesIn(folder: Buffer): Named[] {
   return readdirSync(folder, { encoding: 'buffer' })
     .sort((a, b) => a.compare(b))
     .map((bytes) => ({

@@ -255,17 +255,24 @@ function findingWithoutTimes(level: IsolationLevel): Finding {
 /** The registers of Jepsen's older tests begin with 0. */
 function adviceOnInitial(operations: readonly Operation<object, unknown>[]): readonly Finding[] {
   const fieldOf = (part: unknown, name: string): unknown => Reflect.get(Object(part) as object, name);
-  const { output, answeredAt = 0 } = operations.find((each) => fieldOf(each.output, 'type') === 'read') ?? {};
-  const first = fieldOf(output, 'value');
+  const typeOf = (output: unknown): unknown => fieldOf(output, 'type');
+  const seeing = operations.find(({ output }) => typeOf(output) === 'read' || typeOf(output) === 'swapped');
+  if (seeing === undefined) return [];
+  const isRead = typeOf(seeing.output) === 'read';
+  const first = isRead ? fieldOf(seeing.output, 'value') : fieldOf(seeing.input, 'from');
+  const { answeredAt = 0 } = seeing;
   const isWritten = operations.some(
-    ({ input, invokedAt }) =>
-      invokedAt <= answeredAt && (fieldOf(input, 'value') ?? fieldOf(input, 'to')) === first,
+    ({ input, invokedAt, output }) =>
+      input !== seeing.input &&
+      invokedAt <= answeredAt &&
+      typeOf(output) !== 'failed' &&
+      (fieldOf(input, 'value') ?? fieldOf(input, 'to')) === first,
   );
   if (typeof first !== 'string' || isWritten) return [];
   return [
     finding(
       'the initial value may differ',
-      `The first read returns ${first} before anybody writes it. If the register began with that value, add --initial ${first}.`,
+      `The first ${isRead ? 'read returns' : 'cas finds'} ${first} before anybody writes it. If the register began with that value, add --initial ${first}.`,
     ),
   ];
 }

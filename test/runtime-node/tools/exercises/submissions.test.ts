@@ -48,7 +48,7 @@ it.each([
   [['ada/solution (1).ts', 'ada/exercise.ts', 'ada/solution.test.ts'], 'ada/solution (1).ts'],
   [['ada/notes.pdf', 'ada/exercise.ts'], 'It has no solution.ts.'],
   [
-    ['ada/a/solution.ts', 'ada/b/solution.ts'],
+    ['ada/a/solution.ts', 'ada/b/solution.ts', 'bob.ts'],
     'It needs one solution.ts, but has a/solution.ts, b/solution.ts.',
   ],
   [['ada/Solution.TS', 'ada/data.json'], 'ada/Solution.TS'],
@@ -93,6 +93,18 @@ it('hidden files and the marks are no submissions', () => {
   const folder = folderWith('.DS_Store', 'Thumbs.db', 'marks/marks.csv', 'ada.ts');
 
   expect(submissionsIn(folder, join(folder, 'marks')).map(({ student }) => student)).toEqual(['ada.ts']);
+});
+
+it.each([
+  [['class/ada/solution.ts', 'class/bob/src/solution.ts', 'Thumbs.db'], 'ada bob'],
+  [['export/class/ada.ts', 'export/class/bob.ts'], 'ada.ts bob.ts'],
+  [['class/ada/solution.ts', 'class/bob/solution.js', 'cy.zip'], 'ada bob cy.zip'],
+  [['ada/src/solution.ts', 'ada/log.ts', 'ada/vote.ts'], 'ada'],
+  [['ada/src/solution.ts', 'ada/dist/solution.js', 'ada/package.json'], 'ada'],
+])('the top folder of an archive is no student: %j has %s', (paths, students) => {
+  const found = submissionsIn(folderWith(...paths), 'marks');
+
+  expect(found.map(({ student }) => student).join(' ')).toBe(students);
 });
 
 it('an empty folder and the project of one student are refused', () => {

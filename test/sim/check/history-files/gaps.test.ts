@@ -141,6 +141,12 @@ it('a gap does not hide what is broken', () => {
   expect(judge([...inLog, '1 :ok'].join('\n')).verdict).toBe('invalid');
 });
 
+it('a first cas from a value that nobody wrote suggests --initial', () => {
+  const text = `1 :invoke :cas [0 0]\n1 :ok :cas [0 0]\n${GOOD}`;
+
+  expect(judge(text, { model: 'cas-register' }).explanation).toContain('add --initial 0');
+});
+
 it('a first read of a value that nobody wrote suggests --initial', () => {
   const text = `1 :invoke :read nil\n1 :ok :read 0\n${GOOD}`;
 

@@ -63,6 +63,11 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/sim/check/history-files/gaps.test.ts': [
     bug(
+      'cas-gets-no-hint',
+      'a history that begins with a cas gets no hint on the initial value',
+      edit('sim/check/history-files/judge.ts', " || typeOf(output) === 'swapped'", ''),
+    ),
+    bug(
       'named-clients-dropped',
       'a process with a name is no client',
       edit(
@@ -160,6 +165,11 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/runtime-node/tools/exercises/submissions.test.ts': [
+    bug(
+      'class-as-one-student',
+      'the top folder of an archive is graded as one student',
+      edit(SUBMISSIONS, 'files).length > 1', 'files).length > 100'),
+    ),
     bug(
       'json-left-behind',
       "a student's JSON file does not get into the project",
