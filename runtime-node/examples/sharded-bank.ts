@@ -3,7 +3,7 @@
  * two-phase commit over write intents, and an audit reads all accounts at one timestamp. Every node runs all three actors.
  */
 
-import { isDraft, original, type Draft } from 'immer';
+import { castDraft, isDraft, original, type Draft } from 'immer';
 import { createMachine, dataCodec, defineSystem, type Actor, type ProtocolContext } from 'wavetank';
 import * as core from 'wavetank/core';
 import { KeyValueCode, TransactionCode } from 'wavetank/core';
@@ -41,8 +41,8 @@ function decode<Value>(bytes: Uint8Array): Value {
 }
 
 /** Raft and the partition are immutable values, and would be slow as drafts. */
-function plain<Value>(value: Draft<Value> | Value): Value {
-  return (isDraft(value) ? original(value as Draft<Value>) : value) as Value;
+function plain<Value>(value: Value & Draft<Value>): Value {
+  return isDraft(value) ? original<Value>(value) : value;
 }
 
 // One replica of a shard: Raft, and the partition to which it applies the log.
@@ -56,7 +56,10 @@ interface Replica extends core.DurableImage<core.PartitionState> {
 }
 
 function replica(shard: Shard): Actor<Replica, Message, never, Answer, string> {
-  const raftOf = (state: Draft<Replica>) => plain(state.raft) as core.RaftState<core.PartitionState>;
+  function raftOf({ raft }: Draft<Replica>): core.RaftState<core.PartitionState> {
+    if (raft === undefined) throw new Error('the replica has not started');
+    return plain<core.RaftState<core.PartitionState>>(raft);
+  }
 
   function feed(state: Draft<Replica>, context: Context, input: core.RaftInput<core.PartitionState>): void {
     const write = core.writeNumber(state.writes + 1);
@@ -65,7 +68,7 @@ function replica(shard: Shard): Actor<Replica, Message, never, Answer, string> {
       { options: OPTIONS, now: context.now.monotonic, entropy: context.entropy, write },
       input,
     );
-    Object.assign(state, { raft: step.state });
+    state.raft = castDraft(step.state);
     for (const effect of step.effects) {
       if (effect.type === 'Send')
         context.sendToNode(effect.to, { to: shard, type: 'Raft', message: effect.message });
@@ -109,7 +112,7 @@ function replica(shard: Shard): Actor<Replica, Message, never, Answer, string> {
       if (role === 'leader' && !mustWait)
         context.sendToNode(stampedAt.node, { to: 'coordinator', type: 'Result', requestId, outcome });
     }
-    Object.assign(state, { partition });
+    state.partition = castDraft(partition);
     context.send({ to: 'coordinator', type: 'Applied', shard, index: commit });
     if (commit - (snapshot?.index ?? 0) >= SNAPSHOT_EVERY)
       feed(state, context, { type: 'Compact', index: commit, state: partition, keepEntries: 10 });
@@ -140,9 +143,7 @@ function replica(shard: Shard): Actor<Replica, Message, never, Answer, string> {
     start(state, { node, nodes, now, random }) {
       const members = { group: GROUPS[shard], self: core.nodeId(node), voters: nodes.map(core.nodeId) };
       const patienceMs = OPTIONS.electionTimeoutMs + random(OPTIONS.electionTimeoutMs);
-      Object.assign(state, {
-        raft: core.restoreRaft(members, plain<Replica>(state), now.monotonic, patienceMs),
-      });
+      state.raft = castDraft(core.restoreRaft(members, plain<Replica>(state), now.monotonic, patienceMs));
     },
     receive(state, message, context) {
       const { leader, role } = raftOf(state);
@@ -324,7 +325,7 @@ const coordinator: Actor<Coordinator, Message, Request, Answer, string> = {
     const job = Object.values(state.jobs).find(
       ({ transaction, outcomes }) => message.requestId === `${transaction} ${outcomes.length}`,
     );
-    job?.outcomes.push(message.outcome as Draft<core.Outcome>);
+    job?.outcomes.push(castDraft(message.outcome));
     if (job !== undefined) advance(state, job.transaction, context);
   },
 };
