@@ -29,6 +29,7 @@ export function endFaults<S, M, Q, A, D>(
   electorates: Groups = world.groups ?? [world.nodes.map(({ id }) => id)],
 ): readonly NodeId[] {
   world.calm = true;
+  world.network.scripted = { lost: 0, delayed: 0 };
   const healed =
     heal === 'all' || world.hasRecoveringNode?.() === true ? sound(world) : drawQuorum(world, electorates);
   for (const from of world.nodes) {

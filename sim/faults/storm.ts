@@ -62,6 +62,7 @@ export function drawConditions({ seed, paceMs }: ClusterShape): Conditions {
       checksums: true,
       inOrder: pick('order', [true, false, false]),
       bytesPerSecond: pick('bandwidth', [0, 0, 0, 0, 50_000, 400_000]),
+      ...(pick('cut in flight', [false, false, true]) && { cutsLoseInFlight: true }),
     },
     disk: {
       minSyncUs: pick('least sync', [50, 1_000]),

@@ -99,6 +99,8 @@ export interface NetworkSettings {
   readonly bytesPerSecond: number;
   /** A cut link holds its messages back until the cut or the fault phase ends, and no message is dropped at that end. */
   readonly neverLoses?: boolean;
+  /** A cut also loses the messages that are in flight on its links, unless `neverLoses` is set. By default they arrive. */
+  readonly cutsLoseInFlight?: boolean;
   /** The exact delay of every message between two nodes. The delays above then apply only to clients. */
   readonly linkUs?: number;
   /** Explicit delays and losses of single messages, which replace the random ones above. */

@@ -112,6 +112,7 @@ const network = record(
     inOrder: truth('Messages between two nodes arrive in the order in which they were sent.'),
     bytesPerSecond: count('The bytes that one link carries in a second; 0 for no limit.'),
     neverLoses: truth('A cut link holds its messages back until the cut ends.'),
+    cutsLoseInFlight: truth('A cut also loses the messages that are in flight on its links.'),
     linkUs: microseconds('The delay of every message between two nodes, in microseconds.'),
     decisions: record(
       'Fates of single messages, by name.',
@@ -137,7 +138,7 @@ const network = record(
       ['keepOrder'],
     ),
   },
-  ['duplicateBelow', 'neverLoses', 'linkUs', 'decisions'],
+  ['duplicateBelow', 'neverLoses', 'cutsLoseInFlight', 'linkUs', 'decisions'],
 );
 
 /** The validation schema of a scenario. @param name if given, the scenario's `system` must be this name. */

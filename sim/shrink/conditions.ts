@@ -22,6 +22,10 @@ const NEUTRAL: readonly Change[] = [
   link(() => ({ inOrder: true })),
   link(() => ({ checksums: true })),
   link(({ minDelayUs }) => ({ maxDelayUs: minDelayUs })),
+  (scenario) => {
+    const { cutsLoseInFlight: _, ...network } = scenario.network;
+    return { ...scenario, network };
+  },
   disk(() => ({ slowChance: 0, slowMaxSyncUs: 0 })),
   disk(() => ({ failChance: 0 })),
   disk(({ readFailChance }) => (readFailChance === undefined ? {} : { readFailChance: 0 })),

@@ -67,16 +67,19 @@ function describeSettings(settings: unknown): readonly string[] {
 
 function describeNetwork({ network }: Scenario): readonly string[] {
   const { minDelayUs, maxDelayUs, slowChance, slowMaxDelayUs, inOrder, bytesPerSecond, decisions } = network;
-  const { linkUs, neverLoses } = network;
-  const reliable = when(neverLoses === true, 'links lose nothing');
+  const { linkUs, neverLoses, cutsLoseInFlight } = network;
+  const losses =
+    neverLoses === true
+      ? ['links lose nothing']
+      : when(cutsLoseInFlight === true, 'a cut also loses those in flight');
   if (decisions !== undefined)
     return [
       `messages take ${ms(linkUs ?? decisions.delayUs)}${decisions.list.length > 0 ? ', except those named below' : ''}`,
-      ...reliable,
+      ...losses,
     ];
   return [
     `messages take ${range(linkUs ?? minDelayUs, linkUs ?? maxDelayUs)}`,
-    ...reliable,
+    ...losses,
     ...when(slowChance > 0, `${percent(slowChance)} take up to ${ms(slowMaxDelayUs)}`),
     ...when(!inOrder && (minDelayUs < maxDelayUs || slowChance > 0), 'they can overtake each other'),
     ...describeChances(network),

@@ -10,6 +10,7 @@ import type { ScheduledStep } from '../scenario/schedule.js';
 import type { FailureMessage, Narration } from '../system/narration.js';
 import { isStall } from '../system/stall.js';
 import type { AnyEvent } from '../trace/any-machine.js';
+import type { ScriptedFates } from '../world/network.js';
 import type { Failure } from '../world/state.js';
 import type { Divergence } from './divergence.js';
 
@@ -39,6 +40,8 @@ export interface RunFacts {
   readonly taken?: readonly TakenStep[];
   /** The nodes that stayed faulty after the fault phase. */
   readonly unhealed: readonly number[];
+  /** What decisions and interventions did to messages after the fault phase. Absent for a replay. */
+  readonly scripted?: Readonly<ScriptedFates> | undefined;
   /** Set if the run stalled: either clients still wait, or the nodes have not converged. */
   readonly stall?: 'clients' | 'nodes' | undefined;
   /**

@@ -198,6 +198,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
       operations,
       taken,
       unhealed,
+      scripted: world?.calm === true ? world.network.scripted : undefined,
       stall,
       unlevelSince:
         stall === 'nodes' && narration === undefined && failure?.lasting === undefined

@@ -26,7 +26,7 @@ import type { Failure } from '../world/state.js';
  *   A `Squall` may have a `chain`. The lines are as in format 8.
  * - 10: the scenario may have a `MessageFault`. The lines are as in format 9.
  * - 11: in a file, any text may have marks in place of private values. The reader fills them in before a replay.
- *   The header has `lineCount`, and may have `origin`.
+ *   The header has `lineCount`, and may have `origin`. The scenario's network may have `cutsLoseInFlight`.
  *
  * `scenario/migrations` and `stored-requests.ts` read the earlier forms of faults and requests.
  */

@@ -27,7 +27,7 @@ export function ask<S, M, Q, A, D>(
   const answered = (answer: A): void => {
     const repliedAtUs = world.nowUs;
     const backUs = clientDelay(world, key, { from: id, to: 0, kind: 'Answer' }, 4);
-    if (takeLoss(linkOf(world.network, id, 0))) return;
+    if (takeLoss(world.network, linkOf(world.network, id, 0))) return;
     if (backUs !== undefined) callAt(world, world.nowUs + backUs, () => onAnswer(answer, repliedAtUs));
   };
   if (attempt !== undefined) for (const listener of world.listeners) listener.asked?.(answered, attempt);

@@ -6,6 +6,7 @@
 import { assert } from '../../core/machine/assert.js';
 import { backgroundFinished, readFinished, syncFinished } from './disk-results.js';
 import { nextTime, popEvent } from './event-queue.js';
+import { isLostInFlight } from './network.js';
 import { arrive, receiveRequest, takeTurnIfFree } from './turns.js';
 import { failureOf, nodeOf, type Happening, type World } from './state.js';
 
@@ -30,7 +31,8 @@ export function runWorld<S, M, Q, A, D>(world: World<S, M, Q, A, D>, done: () =>
 function happen<S, M, Q, A, D>(world: World<S, M, Q, A, D>, happening: Happening<M, Q, A, D>): void {
   switch (happening.type) {
     case 'Event':
-      if (happening.link !== undefined && happening.link.connection !== happening.connection) return;
+      if (happening.link !== undefined && isLostInFlight(world.network, happening.link, happening.connection))
+        return;
       return arrive(world, nodeOf(world, happening.node), happening.event);
     case 'Timer': {
       const node = nodeOf(world, happening.node);

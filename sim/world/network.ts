@@ -41,8 +41,15 @@ export interface Network {
   /** Equal for messages with the same content. */
   hashOf?: (message: unknown) => number;
   decided: ReadonlyMap<string, readonly number[]> | undefined;
+  /** Counts the messages that decisions and interventions lose or delay. It begins again with the calm, which does not end those. */
+  scripted: ScriptedFates;
   /** Called for every message with a decision that would reproduce whether and when it arrives. */
   onFate: ((fate: Decision) => void) | undefined;
+}
+
+export interface ScriptedFates {
+  lost: number;
+  delayed: number;
 }
 
 /** One direction between two nodes. */
@@ -73,6 +80,8 @@ export interface Link {
    * connection do not arrive.
    */
   connection: number;
+  /** The name of the fault that has broken the last connection, if one has. */
+  brokenBy?: string | undefined;
   /** Whether random long delays are turned off for this link. */
   prompt: boolean;
   /** Healed: nothing is cut, lost, repeated, damaged or slow any more, except by a `defect`. */
@@ -120,6 +129,7 @@ export function createNetwork(
         bytesPerSecond: settings.bytesPerSecond,
         freeAtUs: 0,
         connection: 0,
+        brokenBy: undefined,
         prompt: false,
         calm: false,
         defect: undefined,
@@ -135,6 +145,7 @@ export function createNetwork(
     messageFaults: [],
     typeOf: undefined,
     decided: decisions === undefined ? undefined : decisionsByName(decisions),
+    scripted: { lost: 0, delayed: 0 },
     onFate: undefined,
   };
 }
@@ -158,6 +169,22 @@ export function cutLink(network: Network, from: number, to: number, fault: strin
   const link = linkOf(network, from, to);
   link.cuts.push(fault);
   link.cutUntilUs = Math.max(link.cutUntilUs ?? 0, untilUs);
+  const { cutsLoseInFlight, neverLoses } = network.settings;
+  if (cutsLoseInFlight === true && neverLoses !== true && !link.calm) breakConnection(link, fault);
+}
+
+/** Loses the messages in flight, so that later ones do not wait behind them. */
+function breakConnection(link: Link, fault?: string): void {
+  link.connection += 1;
+  link.brokenBy = fault;
+  link.lastArrivalUs = 0;
+}
+
+/** Whether a message that is due now was lost with the connection on which it was sent. */
+export function isLostInFlight(network: Network, link: Link, connection: number | undefined): boolean {
+  if (link.connection === connection) return false;
+  if (link.brokenBy !== undefined) countEffect(network.felt, link.brokenBy);
+  return true;
 }
 
 export function mendLink(network: Network, from: number, to: number, fault: string): void {
@@ -167,10 +194,11 @@ export function mendLink(network: Network, from: number, to: number, fault: stri
 }
 
 /** Counts a sent message against the link's pending `Lose` interventions, and returns whether one of them drops it. */
-export function takeLoss(link: Link): boolean {
+export function takeLoss(network: Network, link: Link): boolean {
   if (link.losses.length === 0) return false;
   const isLost = link.losses.includes(1);
   link.losses = link.losses.filter((place) => place > 1).map((place) => place - 1);
+  if (isLost) network.scripted.lost += 1;
   return isLost;
 }
 
@@ -193,8 +221,7 @@ export function reconnect({ settings }: Network, link: Link, nowUs: number): voi
   link.prompt = settings.inOrder;
   const isHeldUp = link.lastArrivalUs > nowUs + (settings.linkUs ?? settings.maxDelayUs);
   if (!settings.inOrder || !isHeldUp || settings.neverLoses === true) return;
-  link.connection += 1;
-  link.lastArrivalUs = nowUs;
+  breakConnection(link);
 }
 
 export function beginSquall(network: Network, squall: NetworkConditions): void {
@@ -381,7 +408,7 @@ function decidedArrivals(
 ): readonly Arrival[] {
   const kind = network.parcels.kindOf(message);
   const nth = countSent(link, kind);
-  const after = decided.get(decisionName(link.from, link.to, kind, nth));
+  const after = counted(network, decided.get(decisionName(link.from, link.to, kind, nth)));
   const lagUs = lagOf(network, link, nowUs);
   const { decisions, linkUs } = network.settings;
   if (linkUs !== undefined)
@@ -391,6 +418,18 @@ function decidedArrivals(
   if (after !== undefined)
     return after.map((us) => ({ atUs: arrive(nowUs + lagUs + us), corrupt: undefined }));
   return [{ atUs: inTurn(network, link, nowUs + lagUs + (decisions?.delayUs ?? 0)), corrupt: undefined }];
+}
+
+/** Counts a decision that a sound network would not make, and returns it. */
+function counted(
+  { scripted, settings }: Network,
+  arriveUs: readonly number[] | undefined,
+): readonly number[] | undefined {
+  if (arriveUs === undefined) return undefined;
+  if (arriveUs.length === 0) scripted.lost += 1;
+  else if (Math.min(...arriveUs) > Math.max(settings.maxDelayUs, settings.decisions?.delayUs ?? 0))
+    scripted.delayed += 1;
+  return arriveUs;
 }
 
 /**
@@ -406,7 +445,7 @@ export function clientFate(
   if (decided === undefined && onFate === undefined) return drawDelay();
   const nth = countSent(linkOf(network, from, to), kind);
   if (decided !== undefined) {
-    const after = decided.get(decisionName(from, to, kind, nth));
+    const after = counted(network, decided.get(decisionName(from, to, kind, nth)));
     return after === undefined ? settings.decisions?.delayUs : after[0];
   }
   const delayUs = drawDelay();

@@ -30,7 +30,7 @@ export function sendMessage<S, M, Q, A, D>(
   line: number | undefined,
   sentUs = world.nowUs,
 ): void {
-  const isLost = takeLoss(linkOf(world.network, from, to));
+  const isLost = takeLoss(world.network, linkOf(world.network, from, to));
   if (world.chain === undefined) transmit(world, from, to, message, line, sentUs, isLost);
   else
     world.chain.pass(from, to, message, () => transmit(world, from, to, message, line, world.nowUs, isLost));

@@ -294,7 +294,13 @@ function stormOf(plan: ProcessStormPlan, profile: ProfileName, seed: number): Sc
   const nodes = plan.faults.length;
   const stream = streamOf(seed, 'storm', 'processes');
   const atMs = drawLogarithmic(stream, STORM_PACES.least * paceMs, STORM_PACES.most * paceMs, 0);
-  const { network, disk, clocks, host, bends } = drawConditions({
+  const {
+    network: { cutsLoseInFlight: _, ...network },
+    disk,
+    clocks,
+    host,
+    bends,
+  } = drawConditions({
     seed,
     nodes,
     groups: 0,

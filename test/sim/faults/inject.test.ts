@@ -206,6 +206,30 @@ function links(): Readonly<Record<string, boolean>> {
 
 const ALL_WORK = { '1>2': true, '1>3': true, '2>1': true, '2>3': true, '3>1': true, '3>2': true };
 
+describe('a message that is in flight when its link is cut', () => {
+  /** Greetings take 35 ms, and the cut lasts from 105 to 106 ms. So none is sent during it, and three are in flight. */
+  function heardWith(settings: Partial<WorldSettings['network']>): readonly number[] {
+    open({ network: { ...world.settings.network, minDelayUs: 35_000, maxDelayUs: 35_000, ...settings } });
+    injectConditions({ type: 'Deafen', atMs: 105, untilMs: 106, target: { node: 2 } });
+    const atMs = (from: number, to: number): number =>
+      of(to).heard.filter((one) => one.from === from && one.atMs > 106 && one.atMs < 150).length;
+    return [atMs(1, 2), atMs(2, 1)];
+  }
+
+  it('arrives in a scenario that says nothing about it', () => {
+    expect(heardWith({})).toEqual([4, 4]);
+  });
+
+  it('is lost with `cutsLoseInFlight`, which counts as an effect of the fault', () => {
+    expect(heardWith({ cutsLoseInFlight: true })).toEqual([1, 4]);
+    expect(faultEffects('Deafen')).toBeGreaterThan(0);
+  });
+
+  it('arrives if links never lose', () => {
+    expect(heardWith({ cutsLoseInFlight: true, neverLoses: true })).toEqual([4, 4]);
+  });
+});
+
 describe('without a fault', () => {
   it('everybody hears everybody', () => {
     injectConditions();

@@ -263,6 +263,26 @@ describe('what a story tells', () => {
     );
   });
 
+  it('the scripted losses and delays that go on in the calm', () => {
+    const copying = systemOf(copier(0), {
+      properties: ({ eventually }: Makers<State, never>) => [eventually('level', isLevel)],
+    });
+    const scenario = quiet(copying, [100, 200, 300], { calm: { atMs: 150, heal: 'all', limitMs: 2_000 } });
+    const calmWith = (changes: Partial<typeof scenario>): string | undefined =>
+      /the calm begins: (.*)/.exec(storyOf(copying, { ...scenario, ...changes }).run)?.[1];
+    const losingAt = (atUs: number) => [{ type: 'Lose', atUs, from: 1, to: 3, nth: 1 }] as const;
+    const list = [
+      { from: 1, to: 3, kind: 'Copy', nth: 2, arriveUs: [] },
+      { from: 1, to: 0, kind: 'Answer', nth: 3, arriveUs: [50_000] },
+    ];
+
+    expect(calmWith({ interventions: losingAt(0) })).toBe('no more faults, and new messages arrive');
+    expect(calmWith({ interventions: losingAt(160_000) })).toMatch(/still loses 1 message$/);
+    expect(calmWith({ network: { ...scenario.network, decisions: { delayUs: 1_000, list } } })).toBe(
+      'the faults end, but the scenario still loses 1 message and delays 1 message',
+    );
+  });
+
   it('the node that is not healed', () => {
     const calm = { atMs: 50, heal: 'quorum', limitMs: 5_000 } as const;
     const scenario = quiet(system, [100, 200, 300], { calm });
@@ -308,4 +328,12 @@ it("a user's own description is never reworded, also if it looks like ours", () 
 
   expect(briefEffect(subject, { type: 'Reply', token: 1, answer: 0 }, brief)).toBe(text);
   expect(briefMessage({ ...subject, describeMessage: () => text }, 0, brief)).toBe(text);
+});
+
+it('some seeds of a sweep have cuts that lose the messages in flight', () => {
+  const system = systemOf(copier(0));
+
+  const drawn = Array.from({ length: 20 }, (_, seed) => system.storm(seed).network.cutsLoseInFlight);
+
+  expect(new Set(drawn)).toEqual(new Set([true, undefined]));
 });

@@ -43,6 +43,13 @@ export const SEARCH: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/repetition.ts', 'repeatsMs === undefined ? scenario', 'true ? scenario'),
     ),
   ],
+  'test/sim/faults/inject.test.ts': [
+    bug(
+      'cut-spares-flight',
+      'a cut spares the messages in flight in every scenario',
+      edit('sim/world/network.ts', 'cutsLoseInFlight === true', 'cutsLoseInFlight === false'),
+    ),
+  ],
   'test/sim/search/bursts.test.ts': [
     bug(
       'repeat-overtakes-held',
