@@ -26,7 +26,7 @@ export function isRecordingPath(path: string): boolean {
  * The file that exports the machine or entities of a recording; undefined if none is needed or known.
  *
  * @param named the value of `--system`.
- * @throws Error when the file that the recording names is gone.
+ * @throws Error when the file that the recording names is gone, or outside the project.
  */
 export function recordedSystem(
   files: readonly RecordingFile[],

@@ -76,10 +76,7 @@ export function replayCommand(): Command {
       'a trace, as written by `wavetank sim`; or a file or folder of `wavetank serve --record`',
     )
     .argument('[more...]', 'further files or folders of the recording, such as those of other nodes')
-    .option(
-      '--system <file>',
-      'the file that exports its system, where it is no longer the one that the trace names',
-    )
+    .option('--system <file>', 'the file that exports its system, if it has moved or is outside your project')
     .option('--to <n>', 'stop at line N', wholeNumber('--to', 0))
     .option('--state', "show each node's state where the replay ends")
     .option('--json', 'print one JSON object')

@@ -15,7 +15,6 @@ import { SIZED_STORM, type WithSizedStorm } from '../../../sim/system/storms.js'
 import type { AnySystem } from '../../../sim/system/system.js';
 import { FAILURE_FOLDER } from '../../adapter/support/ignored-folder.js';
 import { inOwnTask } from '../../adapter/support/own-task.js';
-import { quoted } from '../../adapter/support/quoted.js';
 import { isSystem } from '../modules/service-file.js';
 import { writeScenario, writeTrace } from '../sweep/failure-files.js';
 import { claimName } from '../sweep/failure-names.js';
@@ -108,7 +107,7 @@ export async function driveTest(
   const name = claimName(system, finding, `${FAILURE_FOLDER}/steps`);
   const trace = writeTrace(`${name}.jsonl`, scenario, system, { system: file });
   writeScenario(`${name}.json`, scenario);
-  const look = `\n\nThe steps until then, in ${scenario.calm.atMs} ms: npx wavetank view ${quoted(trace.file)}${file === undefined ? ' --system FILE' : ''}`;
+  const look = `\n\nThe steps until then, in ${scenario.calm.atMs} ms: ${trace.view}${file === undefined ? ' --system FILE' : ''}`;
   if (trace.problem === undefined) {
     const stack = error.stack?.replace(error.message, () => error.message + look);
     Object.assign(error, { message: error.message + look, stack });

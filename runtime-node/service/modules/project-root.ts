@@ -1,6 +1,6 @@
 /** Finds the user's project on the disk. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { foldersFrom, manifestIn } from './manifest.js';
 
@@ -22,4 +22,9 @@ export function projectFolderOf(file: string): string {
 export function rootAbove(folder: string): string {
   const isRoot = (each: string): boolean => ROOT_MARKS.some((mark) => existsSync(join(each, mark)));
   return foldersFrom(folder).find(isRoot) ?? folder;
+}
+
+/** The real path of the root of the project to which a folder belongs. */
+export function projectRootOf(folder: string): string {
+  return rootAbove(projectFolderOf(join(realpathSync.native(folder), 'package.json')));
 }

@@ -1,13 +1,18 @@
-/** Records in a trace which file its system comes from, so that a replay needs no `--system`. */
+/**
+ * Records in a trace which file its system comes from, so that a replay needs no `--system`. Loading a file runs it, and a trace may
+ * come from somebody else. So a trace can choose only among the files of the user's project and of Wavetank.
+ */
 
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, relative, resolve, sep } from 'node:path';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { STORE_SYSTEM } from '../../../sim/system/forms.js';
 import type { SystemSource } from '../../../sim/trace/record.js';
 import { localFilesOf } from './local-imports.js';
+import { projectRootOf } from './project-root.js';
 import { FAILURE_FOLDER } from '../../adapter/support/ignored-folder.js';
+import { packageFolder } from '../../adapter/support/package-folder.js';
 
 /** The name of the system that runs our own client and nodes as programs. `--system` takes it in place of a file. */
 export const RUNTIME_SYSTEM = 'wavetank:runtime';
@@ -36,7 +41,7 @@ export function sourceFor(
 /**
  * The path from here to the file that exports the system of a trace; undefined for the store.
  *
- * @throws Error that says how to name the file, if the trace does not or the file is missing.
+ * @throws Error that says how to name the file, if the trace does not, or if the file is missing or outside the project.
  */
 export function systemFileOf(traceFile: string, { scenario, source }: Origin): string | undefined {
   if (source === undefined) {
@@ -48,14 +53,26 @@ export function systemFileOf(traceFile: string, { scenario, source }: Origin): s
   }
   const file = fromHere(traceFile, source);
   // A trace may have been copied out of the folder of failures, or downloaded from a CI job.
-  const found = [file, fromHere(`${FAILURE_FOLDER}/trace`, source), fromHere('trace', source)].find((each) =>
-    existsSync(each),
-  );
-  if (found !== undefined) return found;
+  const found = [file, fromHere(`${FAILURE_FOLDER}/trace`, source), fromHere('trace', source)].filter(isFile);
+  const allowed = found.find(mayTraceChoose);
+  if (allowed !== undefined) return allowed;
+  const named = `${traceFile} is of the system "${scenario.system}" in ${found[0] ?? file}`;
   throw new Error(
-    `${traceFile} is of the system "${scenario.system}" in ${file}, and there is no such file. If it is elsewhere now, ` +
-      'name it with --system FILE',
+    found.length === 0
+      ? `${named}, and there is no such file. If it is elsewhere now, name it with --system FILE`
+      : `${named}, which is not in the project of this folder. Loading a file runs it. If you trust that one, name it with --system FILE`,
   );
+}
+
+/** Whether the file is in the working directory's project or in Wavetank, by its real path. Their dependencies do not count. */
+export function mayTraceChoose(file: string): boolean {
+  if (!isFile(file)) return false;
+  const real = realpathSync.native(file);
+  const isIn = (root: string): boolean => {
+    const inside = relative(root, real);
+    return !isAbsolute(inside) && !inside.split(sep).some((name) => ['..', 'node_modules'].includes(name));
+  };
+  return isIn(projectRootOf('.')) || isIn(realpathSync.native(packageFolder()));
 }
 
 /** Whether the file, or one of the user's files that it imports, has another text than when the trace was recorded. */
@@ -69,6 +86,10 @@ function fromHere(traceFile: string, source: SystemSource): string {
   const path = resolve(dirname(traceFile), source.file);
   const near = relative('.', path);
   return near.startsWith('..') ? path : near;
+}
+
+function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile();
 }
 
 function hashOf(file: string): string {

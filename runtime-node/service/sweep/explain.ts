@@ -18,7 +18,6 @@ import { pinFaults } from '../../../sim/system/pin.js';
 import { endingAtRepeats, mayRepeat, withWholeLimit } from '../../../sim/system/repetition.js';
 import { runListened } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { quoted } from '../../adapter/support/quoted.js';
 import { createEarlyStory } from './early-story.js';
 import { writeScenario, writeTrace, type Finding, type WrittenTrace } from './failure-files.js';
 import { sweepHooksOf } from './hooks.js';
@@ -256,8 +255,6 @@ function confirmed(system: AnySystem, shrunk: ShrunkRun): ShrunkRun | undefined 
   return failure?.property === shrunk.failure.property ? { ...shrunk, scenario } : undefined;
 }
 
-function lookAt({ file, problem }: WrittenTrace): ReportCommand {
-  return problem === undefined
-    ? { label: 'look', command: `npx wavetank view ${quoted(file)}` }
-    : { label: 'trace', command: problem };
+function lookAt({ view, problem }: WrittenTrace): ReportCommand {
+  return problem === undefined ? { label: 'look', command: view } : { label: 'trace', command: problem };
 }

@@ -5,7 +5,8 @@ import { watchRun, type WatchedRun } from '../../../sim/story/watch.js';
 import type { SweepFailure } from '../../../sim/sweep/report.js';
 import type { Report } from '../../../sim/system/run.js';
 import { formatTrace, type TraceAbout, type TraceLine } from '../../../sim/trace/record.js';
-import { RUNTIME_SYSTEM, sourceFor } from '../modules/trace-source.js';
+import { mayTraceChoose, RUNTIME_SYSTEM, sourceFor } from '../modules/trace-source.js';
+import { quoted } from '../../adapter/support/quoted.js';
 import { reasonOf } from '../../adapter/support/reason.js';
 import { packageVersion } from '../../adapter/support/version.js';
 import type { AnySystem } from '../../../sim/system/system.js';
@@ -14,6 +15,8 @@ import { FAILURE_FOLDER } from '../../adapter/support/ignored-folder.js';
 
 export interface WrittenTrace {
   readonly file: string;
+  /** The command that opens it. */
+  readonly view: string;
   /** Either the run, or why the file was not written. */
   readonly run?: WatchedRun;
   readonly problem?: string;
@@ -31,11 +34,12 @@ export function writeTrace(
   options: { readonly system?: string | undefined; readonly marksVariant?: boolean },
   recorded?: WatchedRun,
 ): WrittenTrace {
+  const view = viewCommandOf(file, options.system);
   let run: WatchedRun;
   try {
     run = recorded ?? watchRun(system, scenario, { isRecorded: true, marksVariant: options.marksVariant });
   } catch (error) {
-    return { file, problem: `none, for it cannot be written: ${reasonOf(error)}` };
+    return { file, view, problem: `none, for it cannot be written: ${reasonOf(error)}` };
   }
   const {
     header: { failure, scenario: pinned },
@@ -46,7 +50,12 @@ export function writeTrace(
     file,
     traceText({ about, scenario: pinned, failure, ...sourceFor(file, options.system) }, lines),
   );
-  return { file, run };
+  return { file, view, run };
+}
+
+function viewCommandOf(file: string, system: string | undefined): string {
+  const isFound = system === undefined || system === RUNTIME_SYSTEM || mayTraceChoose(system);
+  return `npx wavetank view ${quoted(file)}${isFound ? '' : ` --system ${quoted(system)}`}`;
 }
 
 /** A trace as this version of the program writes it. */

@@ -4,8 +4,7 @@
  */
 
 import { readFileSync, realpathSync, statSync } from 'node:fs';
-import { isAbsolute, join, relative, resolve, sep } from 'node:path';
-import { projectFolderOf, rootAbove } from '../../service/modules/project-root.js';
+import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { decodeLeniently } from '../../adapter/support/decode-text.js';
 
 export const MAX_SOURCE_BYTES: number = 1_048_576;
@@ -19,11 +18,6 @@ export type ProjectFile =
       readonly changedMs: number;
     }
   | { readonly type: 'Refused'; readonly reason: string };
-
-/** The real path of the root of the project to which a folder belongs. */
-export function projectRootOf(folder: string): string {
-  return rootAbove(projectFolderOf(join(realpathSync.native(folder), 'package.json')));
-}
 
 /** Whether a real path is that of a source file of the project. */
 export function isOwnSource(root: string, real: string): boolean {

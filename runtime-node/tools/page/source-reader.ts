@@ -9,10 +9,11 @@ import { isRecording } from '../../../sim/recording/format.js';
 import type { SystemSource } from '../../../sim/trace/record.js';
 import { decodeText } from '../../adapter/support/decode-text.js';
 import { localFilesOf } from '../../service/modules/local-imports.js';
+import { projectRootOf } from '../../service/modules/project-root.js';
 import { sourceFor } from '../../service/modules/trace-source.js';
 import { headerIn } from '../../service/sweep/scenario-file.js';
 import { executedLines, lineOfFunction } from './executed-lines.js';
-import { isOwnSource, projectRootOf, readProjectFile, type ProjectFile } from './project-files.js';
+import { isOwnSource, readProjectFile, type ProjectFile } from './project-files.js';
 
 /** The text of a file is kept, so that it still fits the loaded code after an edit. Further files are read at each use. */
 export const MAX_KEPT_FILES = 64;

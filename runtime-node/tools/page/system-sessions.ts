@@ -7,11 +7,12 @@ import type { GivenFile } from '../../../sim/page/protocol.js';
 import type { SourceReader } from '../../../sim/page/source.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { localFilesOf } from '../../service/modules/local-imports.js';
+import { projectRootOf } from '../../service/modules/project-root.js';
 import { RUNTIME_SYSTEM, STORE_NAME } from '../../service/modules/trace-source.js';
 import { loadRecordedSystem, loadSystem } from '../systems/load-system.js';
 import { createDriver, type PageRequest, type Reply } from './driver.js';
 import { compiledFiles } from './executed-lines.js';
-import { isOwnSource, projectRootOf } from './project-files.js';
+import { isOwnSource } from './project-files.js';
 import { createSourceReader, traceIn } from './source-reader.js';
 import { withStoreOnDemand } from './store-on-demand.js';
 

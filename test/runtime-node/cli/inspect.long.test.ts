@@ -19,15 +19,12 @@ export const system = defineReplicated({
 });`;
 
 /** What a debugger shows of the variable `state` where it first stops. */
-async function shownState(recording: string, line: string): Promise<string> {
-  const child = spawn(process.execPath, [
-    '--inspect=127.0.0.1:0',
-    MAIN,
-    'replay',
-    recording,
-    '--inspect',
-    line,
-  ]);
+async function shownState(cwd: string, recording: string, line: string): Promise<string> {
+  const child = spawn(
+    process.execPath,
+    ['--inspect=127.0.0.1:0', MAIN, 'replay', recording, '--inspect', line],
+    { cwd },
+  );
   onTestFinished(() => void child.kill('SIGKILL'));
   let output = '';
   child.stderr.on('data', (chunk) => (output += String(chunk)));
@@ -91,9 +88,10 @@ it.each([
   const recording = `${cluster.folderOf(1)}-recording`;
 
   const { stdout, stderr } = spawnSync(process.execPath, [MAIN, 'replay', recording, ...search], {
+    cwd: folder,
     encoding: 'utf8',
   });
 
   expect(stdout + stderr).toContain('sum: 3 → 6');
-  expect(await shownState(recording, /at line (\d+)/.exec(stdout)?.[1] ?? '')).toMatch(expected);
+  expect(await shownState(folder, recording, /at line (\d+)/.exec(stdout)?.[1] ?? '')).toMatch(expected);
 });

@@ -111,7 +111,11 @@ describe('a system in TypeScript, in a folder with a space', () => {
     const trace = join(folder, 'traces.jsonl');
     await wavetank('sim', '--system', join(folder, file), '--seed', '1', '--trace', trace);
 
-    const replayed = await run(process.execPath, [COMMAND, 'replay', trace, '--state'], ROOT);
+    const replayed = await run(
+      process.execPath,
+      [COMMAND, 'replay', trace, '--state'],
+      join(folder, 'my systems'),
+    );
     const drawn = await wavetank('replay', trace, '--export', 'svg');
     const shrunk = await wavetank(
       'shrink',
@@ -167,6 +171,30 @@ describe('a system in TypeScript, in a folder with a space', () => {
     expect(explored.output).toContain('broken     tokens are low');
     expect(debugged).toMatchObject({ exitCode: 0, errors: '' });
     expect(debugged.output).toMatch(/^node 1: \{seen: \d\}$/m);
+  });
+
+  it('is loaded from outside the project only if --system names it', async () => {
+    const project = join(folder, 'other');
+    mkdirSync(project);
+    writeFileSync(join(project, 'package.json'), '{ "name": "other" }');
+    writeFileSync(join(project, 'package-lock.json'), '{}');
+    const inOther = (...args: string[]) => run(process.execPath, [COMMAND, ...args], project);
+    const outside = join('..', file);
+    const found = await inOther('sim', '--system', outside, '--seed', '1', '--trace', 'one.jsonl');
+
+    for (const command of [
+      ['replay'],
+      ['view', '--export', 'one.html'],
+      ['shrink'],
+      ['why'],
+      ['sim', '--scenario'],
+    ])
+      expect(await inOther(...command, 'one.jsonl')).toMatchObject({
+        exitCode: 2,
+        errors: expect.stringContaining('is not in the project of this folder') as string,
+      });
+    expect(found.output).toContain(`npx wavetank view wavetank-failure-files/1.jsonl --system '${outside}'`);
+    expect(await inOther('replay', 'one.jsonl', '--system', outside)).toMatchObject({ exitCode: 0 });
   });
 
   it('is looked for when it is gone, and named when it has changed', async () => {

@@ -5,6 +5,7 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('runtime');
 const FILES = 'runtime-node/tools/page/project-files.ts';
 const READER = 'runtime-node/tools/page/source-reader.ts';
+const TRACE_SOURCE = 'runtime-node/service/modules/trace-source.ts';
 const FOLDING = 'sim/story/folding.ts';
 
 export const FAILURE_PAGE: Readonly<Record<string, readonly Bug[]>> = {
@@ -33,6 +34,25 @@ export const FAILURE_PAGE: Readonly<Record<string, readonly Bug[]>> = {
       'changed-source-unsaid',
       'the page does not say that a program has changed',
       edit(READER, 'changedMs > writtenMs', 'false'),
+    ),
+  ],
+  'test/runtime-node/service/modules/trace-source.test.ts': [
+    bug(
+      'trace-runs-any-file',
+      'a trace makes a command load a file outside the project',
+      edit(TRACE_SOURCE, 'found.find(mayTraceChoose)', 'found[0]'),
+    ),
+    bug(
+      'trace-runs-through-link',
+      'a trace makes a command follow a link out of the project',
+      edit(TRACE_SOURCE, 'realpathSync.native(file)', 'resolve(file)'),
+    ),
+  ],
+  'test/sim/story/story.test.ts': [
+    bug(
+      'scripted-losses-unsaid',
+      'a story says that the faults end while scripted losses go on',
+      edit('sim/story/fault-entries.ts', 'lost > 0', 'lost < 0'),
     ),
   ],
   'test/sim/page/source.test.ts': [
