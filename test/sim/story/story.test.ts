@@ -272,7 +272,7 @@ describe('what a story tells', () => {
       /the calm begins: (.*)/.exec(storyOf(copying, { ...scenario, ...changes }).run)?.[1];
     const losingAt = (atUs: number) => [{ type: 'Lose', atUs, from: 1, to: 3, nth: 1 }] as const;
     const list = [
-      { from: 1, to: 3, kind: 'Copy', nth: 2, arriveUs: [] },
+      { from: 1, to: 3, kind: 'message', nth: 2, arriveUs: [] },
       { from: 1, to: 0, kind: 'Answer', nth: 3, arriveUs: [50_000] },
     ];
 

@@ -178,7 +178,7 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'links-followed',
       'a link in a submission is followed',
-      edit(SUBMISSIONS, 'lstatSync(path)', '(lstatSync && statSync)(path)'),
+      edit(SUBMISSIONS, '= lstatSync(path)', '= statSync(path)'),
     ),
   ],
 };
