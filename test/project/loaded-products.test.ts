@@ -84,7 +84,7 @@ describe.each(['machine.ts', 'service.ts'])('for %s', (file) => {
       expect(loaded('store', 'tester'), command.join(' ')).toEqual([]);
     };
 
-    await expectOnlyFramework('sim', '--system', file, '--seeds', '2', '--jobs', '2');
+    await expectOnlyFramework('sim', '--system', file, '--seeds', '4', '--jobs', '2');
     await expectOnlyFramework('sim', '--system', file, '--scenario', shrunk(), '--trace', 'run.jsonl');
     await expectOnlyFramework('replay', 'run.jsonl');
     await expectOnlyFramework('view', 'run.jsonl', '--export', 'run.html');
