@@ -57,9 +57,13 @@ export function runSampled<Settings, S, M, Q, A, D>(
   const sharing = seed < from + COPYING_SEEDS ? unchecked : { ...unchecked, [NO_COPIES]: true };
   let quick = isChosen ? undefined : run(sharing);
   if (quick !== undefined && passes(quick)) return quick;
-  let checked: SeedResult = { ...run(endingAtRepeats(system, scenario)), isPurityChecked: true };
+  const short = endingAtRepeats(system, scenario);
+  let checked: SeedResult = { ...run(short), isPurityChecked: true };
   const { failure: early, virtualMs } = checked.report;
-  if (mayRepeat(early) && virtualMs < scenario.calm.atMs + scenario.calm.limitMs) {
+  const { atMs, limitMs, repeatsMs = Infinity } = short.calm;
+  // An early end can also fail the judge, because the final reads have not agreed yet.
+  const mayBeCut = early !== undefined && early.lasting === undefined && virtualMs >= atMs + repeatsMs;
+  if ((mayRepeat(early) || mayBeCut) && virtualMs < atMs + limitMs) {
     const whole = quick ?? run(sharing);
     if (whole.report.failure?.property === early?.property) return { ...whole, isPurityChecked: true };
     checked = { ...run(scenario), isPurityChecked: true };

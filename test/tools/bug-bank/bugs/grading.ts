@@ -35,6 +35,11 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/tools/exercises/shipped.long.test.ts': [
     bug(
+      'cut-run-is-judged',
+      'a run that was ended at its repeats fails the judge',
+      edit('sim/sweep/purity-sample.ts', '|| mayBeCut)', '|| (mayBeCut && false))'),
+    ),
+    bug(
       'final-requests-lose-answers',
       'a correct solution fails liveness, because answers to the final requests are lost',
       edit('runtime-node/examples/exercises/given/scenarios.ts', ", finalRequests: 'reads'", ''),

@@ -35,7 +35,7 @@ export const SEARCH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'repeats-are-a-stall',
       'a slow recovery fails because its steps repeat',
-      edit('sim/sweep/purity-sample.ts', 'if (mayRepeat(early) &&', 'if (false &&'),
+      edit('sim/sweep/purity-sample.ts', 'mayRepeat(early) || mayBeCut', 'false && mayBeCut'),
     ),
     bug(
       'saved-stall-is-cut',
