@@ -35,6 +35,11 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/tools/exercises/shipped.long.test.ts': [
     bug(
+      'cut-run-is-judged',
+      'a run that was ended at its repeats fails the judge',
+      edit('sim/sweep/purity-sample.ts', '|| mayBeCut)', '|| (mayBeCut && false))'),
+    ),
+    bug(
       'final-requests-lose-answers',
       'a correct solution fails liveness, because answers to the final requests are lost',
       edit('runtime-node/examples/exercises/given/scenarios.ts', ", finalRequests: 'reads'", ''),
@@ -62,6 +67,11 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/sim/check/history-files/gaps.test.ts': [
+    bug(
+      'cas-gets-no-hint',
+      'a history that begins with a cas gets no hint on the initial value',
+      edit('sim/check/history-files/judge.ts', " || typeOf(output) === 'swapped'", ''),
+    ),
     bug(
       'named-clients-dropped',
       'a process with a name is no client',
@@ -161,6 +171,11 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/tools/exercises/submissions.test.ts': [
     bug(
+      'class-as-one-student',
+      'the top folder of an archive is graded as one student',
+      edit(SUBMISSIONS, 'files).length > 1', 'files).length > 100'),
+    ),
+    bug(
       'json-left-behind',
       "a student's JSON file does not get into the project",
       edit(SUBMISSIONS, '|json)$/i', ')$/i'),
@@ -168,7 +183,7 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'links-followed',
       'a link in a submission is followed',
-      edit(SUBMISSIONS, 'lstatSync(path)', '(lstatSync && statSync)(path)'),
+      edit(SUBMISSIONS, '= lstatSync(path)', '= statSync(path)'),
     ),
   ],
 };

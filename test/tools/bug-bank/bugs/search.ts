@@ -35,12 +35,19 @@ export const SEARCH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'repeats-are-a-stall',
       'a slow recovery fails because its steps repeat',
-      edit('sim/sweep/purity-sample.ts', 'if (mayRepeat(early) &&', 'if (false &&'),
+      edit('sim/sweep/purity-sample.ts', 'mayRepeat(early) || mayBeCut', 'false && mayBeCut'),
     ),
     bug(
       'saved-stall-is-cut',
       'the saved scenario of a stall has a short limit',
       edit('sim/system/repetition.ts', 'repeatsMs === undefined ? scenario', 'true ? scenario'),
+    ),
+  ],
+  'test/sim/faults/inject.test.ts': [
+    bug(
+      'cut-spares-flight',
+      'a cut spares the messages in flight in every scenario',
+      edit('sim/world/network.ts', 'cutsLoseInFlight === true', 'cutsLoseInFlight === false'),
     ),
   ],
   'test/sim/search/bursts.test.ts': [
