@@ -3,7 +3,7 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, processes, service, databases, database-bugs, shares, shrunk-sizes, shrunk-store, storms, guidance, step, snapshot, restart, counts, instructions, cluster, services, transactions,
- *                                      entities, applications, workflows, replicated, etcd, ageing, retention, many-keys, many-locks, queue, revisions, watches, mirrors, command, page, recorder, overload, spike, groups, isolation, histories, explore, scripts,
+ *                                      entities, applications, workflows, replicated, etcd, ageing, retention, many-keys, many-locks, queue, revisions, watches, mirrors, command, page, recorder, overload, spike, groups, isolation, histories, explore, scripts, wide,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
@@ -12,6 +12,7 @@
  *     npm run bench -- etcd            also takes --row "put, 1500 a second" (repeatable), or --row transfer for all rows of one work
  *     npm run bench -- ageing          and retention: ageing-options.ts has their flags; they also take --checkout
  *     npm run bench -- instructions    also takes --row "put (15)" (repeatable), --functions 40 and --port; needs valgrind
+ *     npm run bench -- wide            also takes --row TEXT (repeatable), for the rows that contain it; needs Linux and Chromium
  *     npm run bench -- workflows       also takes --row "100 in sequence" (repeatable), --port and --checkout; Linux only
  *
  * Machines are noisy: compare ratios taken in one run, never figures of different days.
@@ -65,6 +66,7 @@ import { benchThreadLatency } from './threads-latency.js';
 import { benchThreads } from './threads.js';
 import { benchWatches } from './watches.js';
 import { benchApplications } from './applications.js';
+import { benchWide } from './wide/wide.js';
 import { benchWorkflows } from './workflows.js';
 
 const { values: options, positionals } = parseArgs({
@@ -121,6 +123,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   histories: benchHistories,
   explore: benchExplore,
   scripts: benchScripts,
+  wide: () => benchWide(options.row),
   'partition-map': benchPartitionMap,
   pauses: benchPauses,
   'large-values': benchLargeValues,
