@@ -1,20 +1,20 @@
-/** The store's other features, on three nodes. Each trial has keys of its own. */
+/** The store's other features, on one node. Each trial has keys of its own. */
 
 import assert from 'node:assert/strict';
 
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
 import { BUCKET, countOf, fillerOf, keyOf, mapConcurrently, numbers, STORED_KEYS, valueOf } from './orders.js';
-import { startNodes, TIMEOUT_MS, type Nodes } from './processes.js';
+import { startNode, TIMEOUT_MS, type Node } from './processes.js';
 import type { Row, Suite } from './row.js';
 
 const INCREMENT = 'let n = get @key set @key to_int(n) + 1';
 
-function row(name: string, size: number, run: Row<Nodes>['run']): Row<Nodes> {
+function row(name: string, size: number, run: Row<Node>['run']): Row<Node> {
   return { name, via: 'client', size, job: 'linear', run };
 }
 
-export const CALLS: Suite<Nodes> = {
-  open: (_folder, defer) => startNodes(3, [], defer),
+export const CALLS: Suite<Node> = {
+  open: (_folder, defer) => startNode([], defer),
   rows: [
     {
       ...row('write, read and delete N keys in batches', STORED_KEYS, async ({ size, timed }) => {

@@ -1,5 +1,8 @@
 /** The same five calls through the client, REST and gRPC. */
 
+import { once } from 'node:events';
+import { Agent, request, type IncomingMessage } from 'node:http';
+import { json } from 'node:stream/consumers';
 import { Client, credentials } from '@grpc/grpc-js';
 
 import { KeyValueCode } from '../../../../core/index.js';
@@ -29,11 +32,16 @@ export function clientPort({ keys }: WavetankClient): KeyPort {
   };
 }
 
-export function restPort(endpoint: string): KeyPort {
+export function restPort(endpoint: string, defer: (close: () => unknown) => void): KeyPort {
+  // `fetch` would cost more than the node.
+  const agent = new Agent({ keepAlive: true });
+  defer(() => agent.destroy());
   async function post(path: string, fields: Message): Promise<Message> {
-    const body = JSON.stringify({ ...fields, durability: 1 });
     const headers = { 'content-type': 'application/json' };
-    return (await (await fetch(`${endpoint}/v1/kv/${path}`, { method: 'POST', headers, body })).json()) as Message;
+    const sent = request(`${endpoint}/v1/kv/${path}`, { method: 'POST', headers, agent });
+    sent.end(JSON.stringify({ ...fields, durability: 1 }));
+    const [answer] = (await once(sent, 'response')) as [IncomingMessage];
+    return (await json(answer)) as Message;
   }
   return {
     put: async (key, value) =>
@@ -54,8 +62,8 @@ export function grpcPort(endpoint: string, defer: (close: () => unknown) => void
   const node = new Client(new URL(endpoint).host, credentials.createInsecure());
   defer(() => node.close());
   function wireOf(name: string) {
-    const { path, request, answer } = methodOf('keyvalues.proto', name);
-    const write = (fields: Message): Buffer => encode(request, { ...fields, Durability: 1 });
+    const { path, request: asked, answer } = methodOf('keyvalues.proto', name);
+    const write = (fields: Message): Buffer => encode(asked, { ...fields, Durability: 1 });
     return [path, write, (bytes: Buffer) => answer.decode(bytes) as unknown as Message] as const;
   }
   function unary(name: string): (fields: Message) => Promise<Message> {

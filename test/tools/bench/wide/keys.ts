@@ -1,4 +1,4 @@
-/** Three nodes that hold 20,000 keys, and then 200,000. */
+/** A node that holds 20,000 keys, and then 200,000. */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,13 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { finish } from '../../../../core/data/digest.js';
 import { clientPort, grpcPort, restPort, type KeyPort } from './key-ports.js';
 import { BUCKET, fillerOf, keyOf, mapConcurrently, numbers, STORED_KEYS, valueOf } from './orders.js';
-import { startNodes, wavetank, type Nodes } from './processes.js';
+import { startNode, wavetank, type Node } from './processes.js';
 import type { Row, Suite, Trial } from './row.js';
 
 const PORTS = ['client', 'REST', 'gRPC'] as const;
 const CALLS = 500;
 
-interface Store extends Nodes {
+interface Store extends Node {
   readonly fill: (size: number) => Promise<void>;
   readonly ports: Readonly<Record<(typeof PORTS)[number], KeyPort>>;
 }
@@ -51,10 +51,10 @@ function row(
 
 export const KEYS: Suite<Store> = {
   async open(_folder, defer) {
-    const nodes = await startNodes(3, [], defer);
-    const [endpoint = ''] = nodes.cluster.endpoints;
-    const ports = { client: clientPort(nodes.client), REST: restPort(endpoint), gRPC: grpcPort(endpoint, defer) };
-    return { ...nodes, fill: fillerOf(nodes.client), ports };
+    const node = await startNode([], defer);
+    const [endpoint = ''] = node.cluster.endpoints;
+    const ports = { client: clientPort(node.client), REST: restPort(endpoint, defer), gRPC: grpcPort(endpoint, defer) };
+    return { ...node, fill: fillerOf(node.client), ports };
   },
   rows: [
     ...throughEachPort('500 puts among N keys', 'constant', (trial, port) =>

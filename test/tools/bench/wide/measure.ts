@@ -9,7 +9,8 @@ import type { Row, Suite } from './row.js';
 
 export const FACTOR = 10;
 /** A shorter trial is repeated, because Linux counts in ticks. */
-const LEAST_MS = 600;
+const LEAST_MS = 500;
+const WARM_UP_MS = 1_000;
 const TINY_SHARE = 1 / 100;
 
 export interface Measured {
@@ -24,17 +25,17 @@ export async function measure<Fixture>(suite: Suite<Fixture>): Promise<readonly 
   try {
     const fixture = await suite.open(folder, (close) => closers.unshift(close));
     let trials = 0;
-    const costs = async (shareOf: (row: Row<Fixture>) => number): Promise<number[]> => {
+    const costs = async (shareOf: (row: Row<Fixture>) => number, leastMs = LEAST_MS): Promise<number[]> => {
       const all = [];
       for (const row of suite.rows) {
         const size = Math.ceil(row.size * shareOf(row));
-        all.push(size === 0 ? 0 : await costOf(row, size, fixture, () => `t${(trials += 1)}`));
+        all.push(size === 0 ? 0 : await costOf(row, { size, leastMs }, fixture, () => `t${(trials += 1)}`));
       }
       return all;
     };
     const start = await costs((row) => (row.startsCold ? TINY_SHARE : 0));
     // The compiler's work would hide the growth.
-    await costs((row) => (row.startsCold ? 0 : 1));
+    await costs((row) => (row.startsCold ? 0 : 1), WARM_UP_MS);
     const [small, large] = [await costs(() => 1), await costs(() => FACTOR)];
     return suite.rows.map((row, i) => {
       const net = (all: readonly number[]): number => (all[i] ?? 0) - (start[i] ?? 0);
@@ -45,9 +46,10 @@ export async function measure<Fixture>(suite: Suite<Fixture>): Promise<readonly 
   }
 }
 
+/** The mean of some trials, or NaN if one has failed. */
 async function costOf<Fixture>(
   row: Row<Fixture>,
-  size: number,
+  { size, leastMs }: { readonly size: number; readonly leastMs: number },
   fixture: Fixture,
   nextId: () => string,
 ): Promise<number> {
@@ -59,10 +61,14 @@ async function costOf<Fixture>(
     usedMs += cpuMs() - before;
     return result;
   }
-  for (; usedMs < LEAST_MS; trials += 1)
-    await row.run({ size, id: nextId(), timed }, fixture).catch((cause: unknown) => {
-      throw new Error(`"${row.name}" (${row.via}) has failed with N = ${size}`, { cause });
-    });
-  process.stderr.write(`${row.name}, ${row.via}, N = ${size}: ${Math.round(usedMs / trials)} ms\n`);
+  const what = `${row.name}, ${row.via}, N = ${size}`;
+  try {
+    for (; usedMs < leastMs; trials += 1) await row.run({ size, id: nextId(), timed }, fixture);
+  } catch (error) {
+    console.error(`${what}:`, error);
+    process.exitCode = 1;
+    return NaN;
+  }
+  console.error(`${what}: ${Math.round(usedMs / trials)} ms`);
   return usedMs / trials;
 }

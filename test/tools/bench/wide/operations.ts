@@ -6,15 +6,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { launch, panel, visit } from '../../../browser/driving.js';
 import { fillerOf, keyOf, STORED_KEYS, valueOf } from './orders.js';
-import { startNodes, untilServing, wavetank, type Nodes } from './processes.js';
+import { startNode, untilServing, wavetank, type Node } from './processes.js';
 import type { Row, Suite } from './row.js';
 
-interface Node extends Nodes {
+interface Operated extends Node {
   readonly folder: string;
   readonly fill: (size: number) => Promise<void>;
 }
 
-function row(name: string, run: Row<Node>['run']): Row<Node> {
+function row(name: string, run: Row<Operated>['run']): Row<Operated> {
   return {
     name,
     via: 'command line',
@@ -28,13 +28,13 @@ function row(name: string, run: Row<Node>['run']): Row<Node> {
   };
 }
 
-const backUp = ({ cluster }: Node): Promise<string> =>
+const backUp = ({ cluster }: Operated): Promise<string> =>
   wavetank('backup', 'create', '--json', '--endpoints', cluster.endpoints.join());
 
-export const OPERATIONS: Suite<Node> = {
+export const OPERATIONS: Suite<Operated> = {
   async open(folder, defer) {
-    const nodes = await startNodes(1, ['--backup-store', join(folder, 'backups'), '--page', '127.0.0.1:0'], defer);
-    return { ...nodes, folder, fill: fillerOf(nodes.client) };
+    const node = await startNode(['--backup-store', join(folder, 'backups'), '--page', '127.0.0.1:0'], defer);
+    return { ...node, folder, fill: fillerOf(node.client) };
   },
   rows: [
     row('back up N keys', async ({ size, timed }, node) => {

@@ -1,4 +1,4 @@
-/** The nodes and commands that the rows start. */
+/** The node and the commands that the rows start. */
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -9,19 +9,18 @@ import { untilReady } from '../three-processes.js';
 
 export const TIMEOUT_MS = 120_000;
 
-export interface Nodes {
+export interface Node {
   readonly cluster: RealCluster;
   readonly client: WavetankClient;
 }
 
-export async function startNodes(
-  count: number,
+export async function startNode(
   flags: readonly string[],
   defer: (close: () => unknown) => void,
-): Promise<Nodes> {
-  const cluster = await createRealCluster(count, count, [...UNHURRIED_FLAGS, ...flags]);
+): Promise<Node> {
+  const cluster = await createRealCluster(1, 1, [...UNHURRIED_FLAGS, ...flags]);
   defer(() => cluster.destroy());
-  for (let node = 1; node <= count; node += 1) cluster.start(node);
+  cluster.start(1);
   await untilServing(cluster);
   const client = createClient({ endpoints: cluster.endpoints, timeoutMs: TIMEOUT_MS });
   defer(() => client.close());

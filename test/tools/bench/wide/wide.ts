@@ -29,7 +29,7 @@ export async function benchWide(texts: readonly string[] = ['']): Promise<Sectio
     columns: ['', 'interface', 'small N', 'large N', 'small ms', 'large ms', 'growth', 'job', ''],
     rows: measured.map(({ row: { name, via, size, job }, smallMs, largeMs }) => {
       const growth = largeMs / smallMs;
-      const mark = growth > TOLERANCE * ALLOWED[job] ? 'faster' : '';
+      const mark = Number.isNaN(growth) ? 'failed' : growth > TOLERANCE * ALLOWED[job] ? 'faster' : '';
       const costs = [smallMs, largeMs].map(Math.round);
       return [name, via, size, FACTOR * size, ...costs, growth.toFixed(1), job, mark];
     }),
