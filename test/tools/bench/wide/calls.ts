@@ -37,14 +37,14 @@ export const CALLS: Suite<Node> = {
     ),
     row('a session reads and writes N keys', 200, async ({ size, id, timed }, { client }) => {
       await timed(async () => {
-        await using session = await client.begin({ timeoutMs: TIMEOUT_MS });
+        await using session = await client.begin({ lifetimeMs: TIMEOUT_MS });
         for (const n of numbers(size))
           if ((await session.get(`${id}/${n}`)) === undefined) await session.set(`${id}/${n}`, valueOf(n));
         await session.commit();
       });
       assert.equal(await countOf(client.keys.iterate(id)), size);
     }),
-    row('a script reads and writes N keys', 1_000, async ({ size, id, timed }, { client }) => {
+    row('a script reads and writes N keys', 250, async ({ size, id, timed }, { client }) => {
       const source = numbers(size).map((n) => `let v = get "${id}/${n}" set "${id}/${n}" ${n}`);
       await timed(() => client.script(source.join('\n')).run());
       assert.equal(await countOf(client.keys.iterate(id)), size);
@@ -58,7 +58,7 @@ export const CALLS: Suite<Node> = {
     row('N open sessions commit at once', 200, async ({ size, id, timed }, { client }) => {
       await timed(async () => {
         const sessions = await mapConcurrently(numbers(size), async (n) => {
-          const session = await client.begin({ timeoutMs: TIMEOUT_MS });
+          const session = await client.begin({ lifetimeMs: TIMEOUT_MS });
           await session.set(`${id}/${n}`, valueOf(n));
           return session;
         });

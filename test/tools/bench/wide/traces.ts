@@ -14,7 +14,9 @@ import type { Row, Suite } from './row.js';
 import { scenarioOf } from './tickets.js';
 
 const SYSTEM = join(import.meta.dirname, 'tickets.js');
-const STEPS_OF_A_TICKET = 4;
+const STEPS_OF_A_TICKET = 3;
+/** An export takes up to 20,000 steps. */
+const EXPORTED_STEPS = 1_800;
 
 function row(name: string, run: Row<string>['run'], size = 10_000): Row<string> {
   return { name, via: 'command line', size, job: 'linear', startsCold: true, run };
@@ -53,7 +55,7 @@ export const TRACES: Suite<string> = {
       const [trace, page] = [await traceFile(folder, size), join(folder, `${id}.html`)];
       await timed(() => wavetank('view', trace, '--export', page));
       assert(statSync(page).size > 10 * size);
-    }),
+    }, EXPORTED_STEPS),
     {
       ...row('view of N steps, to the last state', async ({ size, timed }, folder) => {
         const trace = await traceFile(folder, size);
@@ -76,13 +78,13 @@ export const TRACES: Suite<string> = {
       }),
       via: 'page',
     },
-    row('shrink a failure that needs N requests', async ({ size, id, timed }, folder) => {
+    row('20 runs of shrink, for a failure that needs N requests', async ({ size, id, timed }, folder) => {
         const file = join(folder, `${id}.mjs`);
         const source = `import { ticketSystem } from '${pathToFileURL(SYSTEM).href}';`;
         writeFileSync(file, `${source} export const system = ticketSystem('nothing', ${size - 1});`);
         const scenario = scenarioFile(folder, 2 * size * STEPS_OF_A_TICKET);
-        assert.match(await timed(() => wavetank('shrink', scenario, '--system', file)), /not too many are sold/);
-      }, 30),
+        assert.match(await timed(() => wavetank('shrink', scenario, '--system', file, '--max-runs', 20)), /not too many are sold/);
+      }, 100),
     row('explore N states', async ({ size, timed }) => {
       const words = ['explore', '--system', SYSTEM, '--requests', 8, '--clients', 4, '--max-states', size, '--json'];
       // The limit of states ends the search with the exit code 3.
