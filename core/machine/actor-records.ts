@@ -8,8 +8,8 @@
  * Only contents decide what is written, and never the identity of objects. So a copy of a state, as in a recording, gives the same writes.
  */
 
-import { isSameData } from '../data/same-data.js';
-import { entryKey, isSameField, joinLists, SHORT_LIST, writeList, type Places } from './list-records.js';
+import { isSameSuccessor } from '../data/same-data.js';
+import { entryKey, joinLists, SHORT_LIST, writeList, type Places } from './list-records.js';
 import type { StorageChange, StoredRecord } from './machine.js';
 
 interface Durability {
@@ -60,11 +60,11 @@ export function writeChanges(
     readonly splitsLists: boolean;
   },
 ): ListPlaces | undefined {
-  if (durable === true && !isSameData(before, after)) changes.push({ type: 'Put', key: name, value: after });
+  if (durable === true && !isSameSuccessor(before, after)) changes.push({ type: 'Put', key: name, value: after });
   let next = lists;
   for (const field of durableFields) {
     const [was, is, key] = [(before as Fields)[field], (after as Fields)[field], `${name}.${field}`];
-    if (isSameField(was, is)) continue;
+    if (isSameSuccessor(was, is)) continue;
     const places = lists?.[key] ?? [];
     const wasSplit = places.length > 0;
     const isSplit = Array.isArray(is) && (wasSplit || (splitsLists && is.length > SHORT_LIST));

@@ -79,12 +79,6 @@ export function writeList(
   return Object.isFrozen(before.places) ? Object.freeze(places) : places;
 }
 
-/** Whether the two values of a field have the same contents. For lists, it looks only at the entries that were replaced. */
-export function isSameField(was: unknown, is: unknown): boolean {
-  if (was === is || !Array.isArray(was) || !Array.isArray(is)) return isSameData(was, is);
-  return was.length === is.length && changedIndexes(was, is).every((i) => isSameData(was[i], is[i], 1));
-}
-
 interface Kept {
   /** For each entry of the new list: its old place, or 0 if it is new or changed. */
   readonly places: number[];

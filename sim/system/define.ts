@@ -14,7 +14,7 @@ import { asWorkload } from '../workload/custom.js';
 import type { Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
 import { streamOf } from '../world/chance.js';
-import { carrierOf, keepsPlainData, type Carrier, type Codec } from '../world/encoding.js';
+import { carrierOf, dataKeptBy, keepsPlainData, type Carrier, type Codec } from '../world/encoding.js';
 import type { MessageInfo } from '../world/network.js';
 import { PropertyBroken, type MachineOf } from '../world/state.js';
 import { failureOptionsOf } from './accept.js';
@@ -192,6 +192,7 @@ function systemOf<Settings, State, Message, Request, Answer, Stored, Input>(
         nodes: machinesOf(scenario),
         neighboursOf: topology && ((node) => neighboursOf(topology, node, scenario.nodes)),
         checksPurity: !(NO_PURITY_CHECKS in scenario),
+        storedData: dataKeptBy(definition.storedCodec),
         shares: {
           Send: NO_COPIES in scenario && keepsPlainData(definition.messageCodec),
           Persist: NO_COPIES in scenario && keepsPlainData(definition.storedCodec),

@@ -1,6 +1,7 @@
 /** Deeply freezes plain data, and makes mutable copies of frozen data. */
 
 import { dateAt, isDate } from '../../core/data/date.js';
+import { namesToVisit, type Fields } from '../../core/data/field-changes.js';
 import { changedIndexes, LONG_LIST } from '../../core/data/list-changes.js';
 
 /**
@@ -18,13 +19,11 @@ export function freezeDeep<T>(value: T, before?: unknown): T {
   return value;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /** Like `freezeList`, it freezes before it descends, so that a cyclic value ends the recursion. */
 function freezeFields(fields: Fields, before: Fields | undefined): void {
   Object.freeze(fields);
   if (before === undefined) for (const item of Object.values(fields)) freezeDeep(item);
-  else for (const name of Object.keys(fields)) freezePart(fields[name], before[name]);
+  else for (const name of namesToVisit(before, fields)) freezePart(fields[name], before[name]);
 }
 
 function freezeList(list: readonly unknown[], before: readonly unknown[]): void {

@@ -12,7 +12,7 @@
  */
 
 import { ImpossibleState } from '../../core/machine/assert.js';
-import type { Boot, HostEffect, HostEvent, Machine, Step, Turn } from '../../core/machine/machine.js';
+import type { Boot, HostEffect, HostEvent, Machine, Step, StoredRecord, Turn } from '../../core/machine/machine.js';
 import { finding, type Finding } from './findings/finding.js';
 import { fingerprint } from './fingerprint.js';
 import { inWords, thrownInWords } from '../world/authored.js';
@@ -23,6 +23,7 @@ import { PropertyBroken } from '../world/state.js';
 import { wrongStep } from './effect-check.js';
 import { freezeDeep, thawedCopy } from './freeze.js';
 import { ImpureCall, withoutOutside } from './impurity.js';
+import { LargeRecords } from './large-records.js';
 import { VariableCheck, type ModuleVariables } from './module-variables.js';
 
 export const INVALID_EFFECT = 'a step gives valid effects';
@@ -55,6 +56,8 @@ export interface GuardSettings {
   readonly checksPurity: boolean;
   /** The effects whose plain data is passed on as it is, and neither copied nor frozen. */
   readonly shares: Readonly<Record<'Send' | 'Persist', boolean>>;
+  /** What the codec of records keeps as it is. Absent for a user's own codec. */
+  readonly storedData: 'plain' | 'with collections' | undefined;
 }
 
 export interface Guard {
@@ -71,13 +74,18 @@ export function createGuard(settings: GuardSettings): Guard {
   const repeats: (() => void)[] = [];
   const findings: Finding[] = [];
   let variableCheck: VariableCheck | undefined;
+  const { storedData, checksPurity, shares } = settings;
+  const large =
+    storedData !== undefined && (checksPurity || shares.Persist)
+      ? new LargeRecords(storedData === 'with collections')
+      : undefined;
   return {
     findings,
     watch(node, make) {
-      return watchMachine(settings, node, make(), make, { repeats, findings }, () => variableCheck);
+      return watchMachine(settings, node, make(), make, { repeats, findings, large }, () => variableCheck);
     },
     watchVariables(variables) {
-      if (settings.checksPurity) variableCheck = new VariableCheck(variables);
+      if (checksPurity) variableCheck = new VariableCheck(variables);
     },
     repeatSteps() {
       const { problem, doubt } = variableCheck?.judge() ?? {};
@@ -88,12 +96,19 @@ export function createGuard(settings: GuardSettings): Guard {
   };
 }
 
+/** What the machines of a run share. */
+interface OfRun {
+  readonly repeats: (() => void)[];
+  readonly findings: Finding[];
+  readonly large: LargeRecords | undefined;
+}
+
 function watchMachine<S, M, Q, A, D>(
   settings: GuardSettings,
   node: number,
   machine: Machine<S, M, Q, A, D>,
   make: () => Machine<S, M, Q, A, D>,
-  { repeats, findings }: { readonly repeats: (() => void)[]; readonly findings: Finding[] },
+  { repeats, findings, large }: OfRun,
   variableCheck: () => VariableCheck | undefined,
 ): Machine<S, M, Q, A, D> {
   type Taken = Step<S, HostEffect<M, A, D>>;
@@ -104,12 +119,13 @@ function watchMachine<S, M, Q, A, D>(
   let calls = 0;
 
   const { shares } = settings;
+  const isLarge = ({ key, value }: StoredRecord<D>): boolean => large?.admits(node, key, value) === true;
   const isShared = (effect: HostEffect<M, A, D>): boolean =>
     effect.type === 'Send'
       ? shares.Send && isAsItsCopy(effect.messages)
       : effect.type !== 'Persist' ||
         (shares.Persist &&
-          effect.changes.every((change) => change.type !== 'Put' || isAsItsCopy(change.value)));
+          effect.changes.every((change) => change.type !== 'Put' || isLarge(change) || isAsItsCopy(change.value)));
 
   /** @param take makes the call. It may be repeated on another machine, with copies of the arguments. */
   function guarded<Given extends readonly unknown[]>(
@@ -140,17 +156,17 @@ function watchMachine<S, M, Q, A, D>(
       if (repeats.length < REPEATED_AT_END) repeats.push(repeat);
     }
     if (taken.effects.every(isShared)) return taken;
-    return { ...taken, effects: taken.effects.map((effect) => carry(settings, effect, where)) };
+    return { ...taken, effects: taken.effects.map((effect) => carry(settings, effect, where, isLarge)) };
   }
 
   return {
-    start(boot) {
+    start(given) {
       steps = 0;
-      freezeDeep(boot);
+      const boot = freezeDeep(large?.withCopies(given, settings.stored) ?? given);
       return guarded(
         () => 'at its start',
         [boot] as const,
-        (on, [given]: readonly [Boot<D>]) => on.start(given),
+        (on, [from]: readonly [Boot<D>]) => on.start(from),
       );
     },
     step(state, turn) {
@@ -278,6 +294,7 @@ function carry<M, A, D>(
   { messages, stored }: GuardSettings,
   effect: HostEffect<M, A, D>,
   where: () => string,
+  isLarge: (record: StoredRecord<D>) => boolean,
 ): HostEffect<M, A, D> {
   if (effect.type === 'Send') {
     const arriving = effect.messages.map((message) =>
@@ -287,7 +304,7 @@ function carry<M, A, D>(
   }
   if (effect.type !== 'Persist') return effect;
   const changes = effect.changes.map((change) =>
-    change.type === 'Put'
+    change.type === 'Put' && !isLarge(change)
       ? { ...change, value: through(stored, change.value, 'the value', effect, where) as D }
       : change,
   );

@@ -34,6 +34,12 @@ export function keepsPlainData(codec: unknown): boolean {
   return codec === undefined || codec === dataCodec();
 }
 
+/** What arrives unchanged: plain data, or also `Map`, `Set` and `undefined`. Undefined for a user's own codec. */
+export function dataKeptBy(codec: unknown): 'plain' | 'with collections' | undefined {
+  if (!keepsPlainData(codec)) return undefined;
+  return codec === undefined ? 'plain' : 'with collections';
+}
+
 const NOT_SIMPLE = Symbol('not simple');
 const DEEPEST = 32;
 

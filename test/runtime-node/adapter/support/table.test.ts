@@ -14,3 +14,9 @@ it('a wide character takes two columns, and a colour none', () => {
 
   expect(text).toBe(`key   n\n李雷  1\n${red}    2\n`);
 });
+
+it('a table may have more rows than a call may have arguments', () => {
+  const rows = Array.from({ length: 200_000 }, () => ['']);
+
+  expect(table(['key'], rows)).toHaveLength(4 + rows.length);
+});

@@ -43,12 +43,12 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'field-written-by-identity',
       'a copy of a constant in a durable field is written again',
-      edit('core/machine/actor-records.ts', 'isSameField(was, is)', 'Object.is(was, is)'),
+      edit('core/machine/actor-records.ts', 'isSameSuccessor(was, is)', 'Object.is(was, is)'),
     ),
     bug(
       'actor-written-by-identity',
       'a durable actor is written although its contents are the same',
-      edit('core/machine/actor-records.ts', ' && !isSameData(before, after)', ''),
+      edit('core/machine/actor-records.ts', ' && !isSameSuccessor(before, after)', ''),
     ),
     bug(
       'constant-is-impure',
