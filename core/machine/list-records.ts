@@ -3,7 +3,7 @@
  * has an empty list. An entry's key ends in its place: a number that sorts the entries, with gaps for later ones.
  */
 
-import { changedIndexes } from '../data/list-changes.js';
+import { changedIndexes, LONG_LIST } from '../data/list-changes.js';
 import { hashOfData, isSameData } from '../data/same-data.js';
 import type { StorageChange, StoredRecord } from './machine.js';
 
@@ -18,6 +18,9 @@ const GAP = 1_024;
 /** Entries that had to move get at least this gap. */
 const RENEWED_GAP = 64;
 const ENTRY = /#entry-(\d{16})$/;
+
+/** A mutable copy of the places of a long list, which its next write takes over. A fresh copy would be copied again to grow. */
+const workingCopies = new WeakMap<Places, number[]>();
 
 export function entryKey(key: string, place: number): string {
   return `${key}#entry-${String(place).padStart(16, '0')}`;
@@ -75,8 +78,10 @@ export function writeList(
   }
   for (const place of vacated.sort((a, b) => a - b))
     if (!taken.has(place)) changes.push({ type: 'Drop', key: entryKey(key, place) });
+  const written = [...places];
+  if (before.places.length >= LONG_LIST) workingCopies.set(written, places);
   // The simulator freezes states, and would look at each number for that.
-  return Object.isFrozen(before.places) ? Object.freeze(places) : places;
+  return Object.isFrozen(before.places) ? Object.freeze(written) : written;
 }
 
 interface Kept {
@@ -89,7 +94,8 @@ interface Kept {
 }
 
 function keptPlaces(before: readonly unknown[], oldPlaces: Places, after: readonly unknown[]): Kept {
-  const places = [...oldPlaces];
+  const places = workingCopies.get(oldPlaces) ?? [...oldPlaces];
+  workingCopies.delete(oldPlaces);
   const [unplaced, vacated]: [number[], number[]] = [[], []];
   const changed = changedIndexes(before, after);
   const common = Math.min(before.length, after.length);

@@ -54,6 +54,8 @@ function hashOf(value: unknown, depth: number): number {
 
 function mixAll(kind: number, items: readonly unknown[], depth: number): number {
   let hash = mixWord(kind, items.length);
-  for (const item of items) hash = mixWord(hash, fingerprint(item, depth + 1));
+  // V8 copies a frozen list much faster than it reads its items.
+  const all = [...items];
+  for (let i = 0; i < all.length; i += 1) hash = mixWord(hash, fingerprint(all[i], depth + 1));
   return hash;
 }

@@ -65,14 +65,15 @@ export function thawedCopy(value: unknown, copies = new Map<object, unknown>()):
   }
   if (!isPlain(value)) return value;
   if (Array.isArray(value)) {
-    const copy: unknown[] = [];
+    const copy: unknown[] = [...(value as readonly unknown[])];
     copies.set(value, copy);
-    for (const item of value) copy.push(thawedCopy(item, copies));
+    for (let i = 0; i < copy.length; i += 1) if (typeof copy[i] === 'object') copy[i] = thawedCopy(copy[i], copies);
     return copy;
   }
   const copy: Record<string, unknown> = {};
   copies.set(value, copy);
-  for (const [name, item] of Object.entries(value)) {
+  for (const name of Object.keys(value)) {
+    const item = (value as Fields)[name];
     if (name !== '__proto__') copy[name] = thawedCopy(item, copies);
     else
       Object.defineProperty(copy, name, {

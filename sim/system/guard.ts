@@ -241,7 +241,8 @@ function takeAgain<Machine, Given extends readonly unknown[]>(
   outcome: number,
 ): 'the same' | 'only with the same objects' {
   const copy = thawedCopy(given) as Given;
-  const before = fingerprint(copy);
+  // The frozen arguments have the same hash as their copy, and most of it is cached.
+  const before = fingerprint(given);
   const again = attempt(
     () => `${where}, taken again with the same arguments`,
     () => take(make(), copy),

@@ -180,3 +180,13 @@ it('copies of the entries cost no writes when the head of a list is dropped', ()
 
   expect(node.edit((state) => (state.log = entries(3)))).toBe(3);
 });
+
+it('two writes from one state have the same result', () => {
+  const [short, long] = [numbers(100), numbers(101)];
+  const first = writeList([], FIELD, { entries: [], places: [] }, short);
+  const before = { entries: long, places: writeList([], FIELD, { entries: short, places: first }, long) };
+
+  writeList([], FIELD, before, long.slice(1));
+
+  expect(writeList([], FIELD, before, [...long, 0]).slice(0, -1)).toEqual(before.places);
+});

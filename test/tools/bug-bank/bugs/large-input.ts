@@ -67,6 +67,8 @@ export const LARGE_INPUT: Readonly<Record<string, readonly Bug[]>> = {
       'a list gets the changes since another predecessor',
       edit('core/data/list-changes.ts', 'known?.before === before', 'known !== undefined'),
     ),
+    bug('list-copy-taken-twice', 'a second successor of a list is compared with the first one',
+      edit('core/data/list-changes.ts', 'compared.delete(before);', '')),
   ],
   'test/core/data/field-changes.test.ts': [
     bug('changes-of-another-object', 'an object gets the changes since another predecessor',
@@ -89,6 +91,8 @@ export const LARGE_INPUT: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/adapter/support/table.ts', '[head, ...rows].map(', 'Array.of(head, ...rows).map(')),
   ],
   'test/core/machine/list-records.test.ts': [
+    bug('places-taken-twice', 'a second write from one state gets the places of the first one',
+      edit('core/machine/list-records.ts', 'workingCopies.delete(oldPlaces);', '')),
     bug(
       'each-entry-is-placed',
       'a step looks at each entry of a durable list',
