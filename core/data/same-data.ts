@@ -27,7 +27,10 @@ export function isSameData(a: unknown, b: unknown, depth: number = 0): boolean {
 export function isSameSuccessor(was: unknown, is: unknown, depth: number = 0): boolean {
   if (was === is || depth > DEEPEST) return Object.is(was, is);
   if (Array.isArray(was) && Array.isArray(is))
-    return was.length === is.length && changedIndexes(was, is).every((i) => isSameSuccessor(was[i], is[i], depth + 1));
+    return (
+      was.length === is.length &&
+      changedIndexes(was, is).every((i) => isSameSuccessor(was[i], is[i], depth + 1))
+    );
   if (!isPlainFields(was) || !isPlainFields(is)) return isSameData(was, is, depth);
   const { hasSameNames, changed } = fieldChanges(was, is);
   return hasSameNames && changed.every((name) => isSameSuccessor(was[name], is[name], depth + 1));

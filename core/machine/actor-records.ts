@@ -60,7 +60,8 @@ export function writeChanges(
     readonly splitsLists: boolean;
   },
 ): ListPlaces | undefined {
-  if (durable === true && !isSameSuccessor(before, after)) changes.push({ type: 'Put', key: name, value: after });
+  if (durable === true && !isSameSuccessor(before, after))
+    changes.push({ type: 'Put', key: name, value: after });
   let next = lists;
   for (const field of durableFields) {
     const [was, is, key] = [(before as Fields)[field], (after as Fields)[field], `${name}.${field}`];

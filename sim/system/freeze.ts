@@ -67,7 +67,8 @@ export function thawedCopy(value: unknown, copies = new Map<object, unknown>()):
   if (Array.isArray(value)) {
     const copy: unknown[] = [...(value as readonly unknown[])];
     copies.set(value, copy);
-    for (let i = 0; i < copy.length; i += 1) if (typeof copy[i] === 'object') copy[i] = thawedCopy(copy[i], copies);
+    for (let i = 0; i < copy.length; i += 1)
+      if (typeof copy[i] === 'object') copy[i] = thawedCopy(copy[i], copies);
     return copy;
   }
   const copy: Record<string, unknown> = {};

@@ -12,7 +12,15 @@
  */
 
 import { ImpossibleState } from '../../core/machine/assert.js';
-import type { Boot, HostEffect, HostEvent, Machine, Step, StoredRecord, Turn } from '../../core/machine/machine.js';
+import type {
+  Boot,
+  HostEffect,
+  HostEvent,
+  Machine,
+  Step,
+  StoredRecord,
+  Turn,
+} from '../../core/machine/machine.js';
 import { finding, type Finding } from './findings/finding.js';
 import { fingerprint } from './fingerprint.js';
 import { inWords, thrownInWords } from '../world/authored.js';
@@ -125,7 +133,9 @@ function watchMachine<S, M, Q, A, D>(
       ? shares.Send && isAsItsCopy(effect.messages)
       : effect.type !== 'Persist' ||
         (shares.Persist &&
-          effect.changes.every((change) => change.type !== 'Put' || isLarge(change) || isAsItsCopy(change.value)));
+          effect.changes.every(
+            (change) => change.type !== 'Put' || isLarge(change) || isAsItsCopy(change.value),
+          ));
 
   /** @param take makes the call. It may be repeated on another machine, with copies of the arguments. */
   function guarded<Given extends readonly unknown[]>(

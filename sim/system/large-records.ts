@@ -39,7 +39,9 @@ export class LargeRecords {
   withCopies<Stored>(boot: Boot<Stored>, carrier: Carrier): Boot<Stored> {
     if (this.#latest.size === 0) return boot;
     const stored = boot.stored.map((record) =>
-      this.#uncopied.has(record.value as object) ? { ...record, value: carrier(record.value, 'the value') as Stored } : record,
+      this.#uncopied.has(record.value as object)
+        ? { ...record, value: carrier(record.value, 'the value') as Stored }
+        : record,
     );
     return { ...boot, stored };
   }

@@ -25,7 +25,9 @@ it('finds the changes also when one list has several successors', () => {
     const lists = [[...list, 0, 0]];
     for (const [from, at, growth] of edits) {
       const before = lists[from % lists.length] as unknown[];
-      const after = Array.from({ length: before.length + growth }, (_, i) => (i === at ? {} : (before[i] ?? {})));
+      const after = Array.from({ length: before.length + growth }, (_, i) =>
+        i === at ? {} : (before[i] ?? {}),
+      );
       lists.push(after);
       expect(changedIndexes(before, after)).toEqual(at < Math.min(before.length, after.length) ? [at] : []);
     }

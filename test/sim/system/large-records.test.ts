@@ -40,7 +40,10 @@ function nodeWith(field: keyof Own, first: unknown, codec: Codec<unknown> | unde
   const start = () => machine.start({ ...TIME, incarnation: 'a', stored }).state;
   let state = start();
   function step(request: number): void {
-    const taken = machine.step(state, { ...TIME, events: [{ type: 'RequestReceived', token: request, request }] });
+    const taken = machine.step(state, {
+      ...TIME,
+      events: [{ type: 'RequestReceived', token: request, request }],
+    });
     for (const effect of taken.effects)
       if (effect.type === 'Persist') stored = effect.changes.filter((change) => change.type === 'Put');
     state = taken.state;

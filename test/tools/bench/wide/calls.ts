@@ -3,7 +3,16 @@
 import assert from 'node:assert/strict';
 
 import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
-import { BUCKET, countOf, fillerOf, keyOf, mapConcurrently, numbers, STORED_KEYS, valueOf } from './orders.js';
+import {
+  BUCKET,
+  countOf,
+  fillerOf,
+  keyOf,
+  mapConcurrently,
+  numbers,
+  STORED_KEYS,
+  valueOf,
+} from './orders.js';
 import { startNode, TIMEOUT_MS, type Node } from './processes.js';
 import type { Row, Suite } from './row.js';
 
@@ -68,7 +77,10 @@ export const CALLS: Suite<Node> = {
     }),
     row('N waiters take a lock in turn', 100, async ({ size, id, timed }, { client }) => {
       const take = async (): Promise<number> => {
-        await using lock = await client.locks.acquireOrThrow(id, { expiresMs: TIMEOUT_MS, waitMs: TIMEOUT_MS });
+        await using lock = await client.locks.acquireOrThrow(id, {
+          expiresMs: TIMEOUT_MS,
+          waitMs: TIMEOUT_MS,
+        });
         return lock.fencingToken;
       };
       assert.equal(new Set(await timed(() => Promise.all(numbers(size).map(take)))).size, size);

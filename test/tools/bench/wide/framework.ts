@@ -24,9 +24,9 @@ const sum = defineWorkflow<number, number>({
   *run(flow, steps) {
     let total = 0;
     for (let n = 0; n < steps; n += 1) {
- const result = yield* flow.call(double, n);
- if (result.ok) total += result.value;
-}
+      const result = yield* flow.call(double, n);
+      if (result.ok) total += result.value;
+    }
     return total;
   },
 });
@@ -40,11 +40,16 @@ export const FRAMEWORK: Suite<string> = {
       size: 20_000,
       job: 'constant',
       async run({ size, timed }, folder) {
-        await using node = await startReplicated(system, { dataFolder: join(folder, 'map'), timeoutMs: TIMEOUT_MS });
+        await using node = await startReplicated(system, {
+          dataFolder: join(folder, 'map'),
+          timeoutMs: TIMEOUT_MS,
+        });
         const put = (n: number): Promise<unknown> => node.send({ key: keyOf(n), value: valueOf(n) });
         for (let n = await node.read('size'); n < size; n += 500) await Promise.all(numbers(500, n).map(put));
         const sample = numbers(2_000).map((i) => (i * 7_919) % size);
-        const values = await timed(() => mapConcurrently(sample, (n) => put(n).then(() => node.read('get', keyOf(n)))));
+        const values = await timed(() =>
+          mapConcurrently(sample, (n) => put(n).then(() => node.read('get', keyOf(n)))),
+        );
         assert.deepEqual(values, sample.map(valueOf));
       },
     },
@@ -56,7 +61,9 @@ export const FRAMEWORK: Suite<string> = {
       async run({ size, id, timed }, folder) {
         await using node = await startEmbedded({ entities: [counter], folder: join(folder, id) });
         await timed(async () => {
-          await mapConcurrently(numbers(size), async (n) => assert.equal(await node.entity(counter, `c${n}`).ask(n), n));
+          await mapConcurrently(numbers(size), async (n) =>
+            assert.equal(await node.entity(counter, `c${n}`).ask(n), n),
+          );
           assert.equal(await countOf(node.list(counter)), size);
         });
       },

@@ -36,7 +36,11 @@ const casRegister: Workload = (draw) => {
     const calls: readonly Call[] = [
       { f: 'read', value: [key, null], perform: () => [key, held.get(key) ?? null] },
       { f: 'write', value: [key, to], perform: () => write(to) },
-      { f: 'cas', value: [key, [from, to]], perform: () => (held.get(key) === from ? write([from, to]) : undefined) },
+      {
+        f: 'cas',
+        value: [key, [from, to]],
+        perform: () => (held.get(key) === from ? write([from, to]) : undefined),
+      },
     ];
     return calls[draw(3)] as Call;
   };
@@ -94,12 +98,14 @@ export function historyOf(workload: Workload, operations: number): string {
   const lines: string[] = [];
   const open = new Map<number, { readonly call: Call; result?: Value | undefined }>();
   const processes = Array.from({ length: CLIENTS }, (_, client) => client);
-  for (let begun = 0; begun < operations || open.size > 0; ) {
+  for (let begun = 0; begun < operations || open.size > 0;) {
     const client = draw(CLIENTS);
     const process = processes[client] ?? 0;
     const print = (type: string, { f, key }: Call, value: Value): void => {
       const what = `:f :${f}, ${key === undefined ? '' : `:key "${key}", `}:value ${edn(value)}`;
-      lines.push(`{:index ${lines.length}, :time ${draws * 7_919}, :type :${type}, :process ${process}, ${what}}\n`);
+      lines.push(
+        `{:index ${lines.length}, :time ${draws * 7_919}, :type :${type}, :process ${process}, ${what}}\n`,
+      );
     };
     const running = open.get(client);
     if (running === undefined) {

@@ -70,18 +70,24 @@ export function grpcPort(endpoint: string, defer: (close: () => unknown) => void
     const wire = wireOf(name);
     return (fields) =>
       new Promise((resolve, reject) => {
-        node.makeUnaryRequest(...wire, fields, (error, answer) => (answer ? resolve(answer) : reject(error as Error)));
+        node.makeUnaryRequest(...wire, fields, (error, answer) =>
+          answer ? resolve(answer) : reject(error as Error),
+        );
       });
   }
   const [set, get] = [unary('TrySetKeyValue'), unary('TryGetKeyValue')];
   const [remove, scan] = [unary('TryDeleteKeyValue'), unary('ScanAllByPrefix')];
   return {
-    put: async (Key, value) => (await set({ Key, Value: Buffer.from(value), Flags: 1 })).Type === KeyValueCode.set,
+    put: async (Key, value) =>
+      (await set({ Key, Value: Buffer.from(value), Flags: 1 })).Type === KeyValueCode.set,
     get: async (Key) => ((await get({ Key, Revision: -1 })).Value as Buffer).toString(),
     delete: async (Key) => (await remove({ Key })).Type === KeyValueCode.deleted,
     async readBucket(Prefix) {
       let count = 0;
-      for await (const page of node.makeServerStreamRequest(...wireOf('GetByRangeStream'), { Prefix, Limit: PAGE }))
+      for await (const page of node.makeServerStreamRequest(...wireOf('GetByRangeStream'), {
+        Prefix,
+        Limit: PAGE,
+      }))
         count += lengthOf((page as Message).Items);
       return count;
     },

@@ -53,7 +53,11 @@ export const KEYS: Suite<Store> = {
   async open(_folder, defer) {
     const node = await startNode([], defer);
     const [endpoint = ''] = node.cluster.endpoints;
-    const ports = { client: clientPort(node.client), REST: restPort(endpoint, defer), gRPC: grpcPort(endpoint, defer) };
+    const ports = {
+      client: clientPort(node.client),
+      REST: restPort(endpoint, defer),
+      gRPC: grpcPort(endpoint, defer),
+    };
     return { ...node, fill: fillerOf(node.client), ports };
   },
   rows: [
@@ -72,7 +76,12 @@ export const KEYS: Suite<Store> = {
     }),
     ...throughEachPort('50 scans of a prefix among N keys', 'constant', (trial, port) => {
       const scan = async (n: number): Promise<void> => assert.equal(await port.scan(keyOf(n)), 1);
-      return trial.timed(() => mapConcurrently(sampleOf(trial).filter((_, i) => i % 10 === 0), scan));
+      return trial.timed(() =>
+        mapConcurrently(
+          sampleOf(trial).filter((_, i) => i % 10 === 0),
+          scan,
+        ),
+      );
     }),
     ...throughEachPort('read a bucket of N keys', 'linear', async ({ size, timed }, port) =>
       assert.equal(await timed(() => port.readBucket(BUCKET)), size),
@@ -84,22 +93,28 @@ export const KEYS: Suite<Store> = {
         assert.equal((await timed(() => wavetank(...words))).split(`${BUCKET}/`).length - 1, size);
       },
     ),
-    row({ name: 'open a mirror of N keys', via: 'client', job: 'linear' }, async ({ size, timed }, { client }) => {
-      await using mirror = await timed(() => client.keys.mirror(`${BUCKET}/`));
-      assert.equal(mirror.size, size);
-    }),
-    row({ name: 'a mirror of N keys follows 1,500 puts', via: 'client', job: 'constant' }, async (trial, store) => {
-      let changes = 0;
-      const onChange = (keys: readonly string[]): void => void (changes += keys.length);
-      await using mirror = await store.client.keys.mirror(`${BUCKET}/`, { onChange });
-      for (let round = 0; round < 3; round += 1) {
-        changes = 0;
-        await trial.timed(async () => {
-          await putAll(store.ports.client, sampleOf(trial));
-          while (changes < CALLS) await sleep(5);
-        });
-      }
-      assert.equal(mirror.size, trial.size);
-    }),
+    row(
+      { name: 'open a mirror of N keys', via: 'client', job: 'linear' },
+      async ({ size, timed }, { client }) => {
+        await using mirror = await timed(() => client.keys.mirror(`${BUCKET}/`));
+        assert.equal(mirror.size, size);
+      },
+    ),
+    row(
+      { name: 'a mirror of N keys follows 1,500 puts', via: 'client', job: 'constant' },
+      async (trial, store) => {
+        let changes = 0;
+        const onChange = (keys: readonly string[]): void => void (changes += keys.length);
+        await using mirror = await store.client.keys.mirror(`${BUCKET}/`, { onChange });
+        for (let round = 0; round < 3; round += 1) {
+          changes = 0;
+          await trial.timed(async () => {
+            await putAll(store.ports.client, sampleOf(trial));
+            while (changes < CALLS) await sleep(5);
+          });
+        }
+        assert.equal(mirror.size, trial.size);
+      },
+    ),
   ],
 };

@@ -10,23 +10,21 @@ import { scenarioOf, system, ticketSystem } from './tickets.js';
 export const MACHINES: Suite<undefined> = {
   open: () => undefined,
   rows: [
-    ...(['a list', 'a plain object', 'a Map'] as const).map(
-      (keeps): Row<undefined> => ({
-        name: `an actor adds N entries to ${keeps}`,
-        via: 'library',
-        size: 300,
-        job: 'linear',
-        async run({ size, timed }) {
-          const report = await timed(() => runSystem(ticketSystem(keeps), scenarioOf(size)));
-          assert.equal(report.verdict, 'valid');
-          assert(report.events > 3 * size);
-        },
-      }),
-    ),
+    ...(['a list', 'a plain object', 'a Map'] as const).map((keeps): Row<undefined> => ({
+      name: `an actor adds N entries to ${keeps}`,
+      via: 'library',
+      size: 300,
+      job: 'linear',
+      async run({ size, timed }) {
+        const report = await timed(() => runSystem(ticketSystem(keeps), scenarioOf(size)));
+        assert.equal(report.verdict, 'valid');
+        assert(report.events > 3 * size);
+      },
+    })),
     {
       name: 'a test with N requests, step by step',
       via: 'library',
-      size: 500,
+      size: 300,
       job: 'linear',
       async run({ size, timed }) {
         await timed(() =>

@@ -33,12 +33,15 @@ export async function measure<Fixture>(suite: Suite<Fixture>): Promise<readonly 
       }
       return all;
     };
-    const start = await costs((row) => (row.startsCold ? TINY_SHARE : 0));
+    const tiny = (): Promise<number[]> => costs((row) => (row.startsCold ? TINY_SHARE : 0));
+    // Noise only adds time, and a start-up that is taken as too long would look like growth.
+    const starts = [await tiny(), await tiny()];
     // The compiler's work would hide the growth.
     await costs((row) => (row.startsCold ? 0 : 1), WARM_UP_MS);
     const [small, large] = [await costs(() => 1), await costs(() => FACTOR)];
     return suite.rows.map((row, i) => {
-      const net = (all: readonly number[]): number => (all[i] ?? 0) - (start[i] ?? 0);
+      const net = (all: readonly number[]): number =>
+        (all[i] ?? 0) - Math.min(...starts.map((each) => each[i] ?? 0));
       return { row, smallMs: net(small), largeMs: net(large) };
     });
   } finally {

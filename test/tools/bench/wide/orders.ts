@@ -11,7 +11,8 @@ const BATCH = 500;
 
 export const keyOf = (n: number): string => `${BUCKET}/${finish(n).toString(36)}-${n}`;
 export const valueOf = (n: number): string => `order ${n} `.repeat(1 + (n % 13));
-export const numbers = (count: number, from = 0): number[] => Array.from({ length: count }, (_, i) => from + i);
+export const numbers = (count: number, from = 0): number[] =>
+  Array.from({ length: count }, (_, i) => from + i);
 
 /** The function that it returns adds keys until the store has that many. */
 export function fillerOf({ keys }: Pick<WavetankClient, 'keys'>): (size: number) => Promise<void> {

@@ -4,7 +4,12 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
 import { createClient, type WavetankClient } from '../../../../runtime-node/client/index.js';
-import { createRealCluster, MAIN, UNHURRIED_FLAGS, type RealCluster } from '../../../integration/real-cluster.js';
+import {
+  createRealCluster,
+  MAIN,
+  UNHURRIED_FLAGS,
+  type RealCluster,
+} from '../../../integration/real-cluster.js';
 import { untilReady } from '../three-processes.js';
 
 export const TIMEOUT_MS = 120_000;

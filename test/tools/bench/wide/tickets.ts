@@ -54,7 +54,9 @@ export function ticketSystem(keeps: keyof typeof KEEPERS, most = Infinity) {
     },
     clients: { ask: () => 'ticket' as const },
     properties: ({ always }) => [
-      always('not too many are sold', ({ roles }) => roles.office.every(({ state }) => state.actors.office.last <= most)),
+      always('not too many are sold', ({ roles }) =>
+        roles.office.every(({ state }) => state.actors.office.last <= most),
+      ),
     ],
   });
 }

@@ -29,7 +29,14 @@ function scenarioFile(folder: string, steps: number): string {
 }
 
 async function simulate(folder: string, steps: number, ...flags: readonly string[]): Promise<void> {
-  const report = await wavetank('sim', '--system', SYSTEM, '--scenario', scenarioFile(folder, steps), ...flags);
+  const report = await wavetank(
+    'sim',
+    '--system',
+    SYSTEM,
+    '--scenario',
+    scenarioFile(folder, steps),
+    ...flags,
+  );
   assert.match(report, /^verdict +valid/m);
 }
 
@@ -51,11 +58,15 @@ export const TRACES: Suite<string> = {
       const report = await timed(() => wavetank('replay', trace));
       assert(Number(/^matches +(\d+)/m.exec(report)?.[1]) >= size, report);
     }),
-    row('view --export of N steps', async ({ size, id, timed }, folder) => {
-      const [trace, page] = [await traceFile(folder, size), join(folder, `${id}.html`)];
-      await timed(() => wavetank('view', trace, '--export', page));
-      assert(statSync(page).size > 10 * size);
-    }, EXPORTED_STEPS),
+    row(
+      'view --export of N steps',
+      async ({ size, id, timed }, folder) => {
+        const [trace, page] = [await traceFile(folder, size), join(folder, `${id}.html`)];
+        await timed(() => wavetank('view', trace, '--export', page));
+        assert(statSync(page).size > 10 * size);
+      },
+      EXPORTED_STEPS,
+    ),
     {
       ...row('view of N steps, to the last state', async ({ size, timed }, folder) => {
         const trace = await traceFile(folder, size);
@@ -78,15 +89,33 @@ export const TRACES: Suite<string> = {
       }),
       via: 'page',
     },
-    row('20 runs of shrink, for a failure that needs N requests', async ({ size, id, timed }, folder) => {
+    row(
+      '20 runs of shrink, for a failure that needs N requests',
+      async ({ size, id, timed }, folder) => {
         const file = join(folder, `${id}.mjs`);
         const source = `import { ticketSystem } from '${pathToFileURL(SYSTEM).href}';`;
         writeFileSync(file, `${source} export const system = ticketSystem('nothing', ${size - 1});`);
         const scenario = scenarioFile(folder, 2 * size * STEPS_OF_A_TICKET);
-        assert.match(await timed(() => wavetank('shrink', scenario, '--system', file, '--max-runs', 20)), /not too many are sold/);
-      }, 100),
+        assert.match(
+          await timed(() => wavetank('shrink', scenario, '--system', file, '--max-runs', 20)),
+          /not too many are sold/,
+        );
+      },
+      100,
+    ),
     row('explore N states', async ({ size, timed }) => {
-      const words = ['explore', '--system', SYSTEM, '--requests', 8, '--clients', 4, '--max-states', size, '--json'];
+      const words = [
+        'explore',
+        '--system',
+        SYSTEM,
+        '--requests',
+        8,
+        '--clients',
+        4,
+        '--max-states',
+        size,
+        '--json',
+      ];
       // The limit of states ends the search with the exit code 3.
       const report = await timed(() => wavetank(...words).catch((error: { stdout: string }) => error.stdout));
       assert((JSON.parse(report) as { states: number }).states >= size, report);

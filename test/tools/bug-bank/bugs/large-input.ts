@@ -67,32 +67,59 @@ export const LARGE_INPUT: Readonly<Record<string, readonly Bug[]>> = {
       'a list gets the changes since another predecessor',
       edit('core/data/list-changes.ts', 'known?.before === before', 'known !== undefined'),
     ),
-    bug('list-copy-taken-twice', 'a second successor of a list is compared with the first one',
-      edit('core/data/list-changes.ts', 'compared.delete(before);', '')),
+    bug(
+      'list-copy-taken-twice',
+      'a second successor of a list is compared with the first one',
+      edit('core/data/list-changes.ts', 'compared.delete(before);', ''),
+    ),
   ],
   'test/core/data/field-changes.test.ts': [
-    bug('changes-of-another-object', 'an object gets the changes since another predecessor',
-      edit('core/data/field-changes.ts', 'known?.before === before', 'known !== undefined')),
-    bug('object-listed-again', 'a large object is listed again in its next step',
-      edit('core/data/field-changes.ts', 'compared.get(before) ?? list(before)', 'list(before)')),
-    bug('moved-field-is-the-same', 'an object whose fields have another order is not written',
-      edit('core/data/field-changes.ts', 'hasSameNames &&= isInPlace;', '')),
+    bug(
+      'changes-of-another-object',
+      'an object gets the changes since another predecessor',
+      edit('core/data/field-changes.ts', 'known?.before === before', 'known !== undefined'),
+    ),
+    bug(
+      'object-listed-again',
+      'a large object is listed again in its next step',
+      edit('core/data/field-changes.ts', 'compared.get(before) ?? list(before)', 'list(before)'),
+    ),
+    bug(
+      'moved-field-is-the-same',
+      'an object whose fields have another order is not written',
+      edit('core/data/field-changes.ts', 'hasSameNames &&= isInPlace;', ''),
+    ),
   ],
   'test/sim/system/large-records.test.ts': [
-    bug('large-record-checked-whole', 'each write looks into all entries of a large record',
-      edit(LARGE, 'this.#isData(value, before, 0)', 'this.#isData(value, undefined, 0)')),
-    bug('large-record-never-copied', 'a start gets the very objects that were stored',
-      edit(LARGE, 'this.#uncopied.add(value);', '')),
-    bug('large-record-takes-a-map', 'a large record may have a Map without a codec',
-      edit(LARGE, 'if (!this.takesCollections) return false;', '')),
+    bug(
+      'large-record-checked-whole',
+      'each write looks into all entries of a large record',
+      edit(LARGE, 'this.#isData(value, before, 0)', 'this.#isData(value, undefined, 0)'),
+    ),
+    bug(
+      'large-record-never-copied',
+      'a start gets the very objects that were stored',
+      edit(LARGE, 'this.#uncopied.add(value);', ''),
+    ),
+    bug(
+      'large-record-takes-a-map',
+      'a large record may have a Map without a codec',
+      edit(LARGE, 'if (!this.takesCollections) return false;', ''),
+    ),
   ],
   'test/runtime-node/adapter/support/table.test.ts': [
-    bug('long-table-overflows', 'a command that prints 200,000 rows overflows the stack',
-      edit('runtime-node/adapter/support/table.ts', '[head, ...rows].map(', 'Array.of(head, ...rows).map(')),
+    bug(
+      'long-table-overflows',
+      'a command that prints 200,000 rows overflows the stack',
+      edit('runtime-node/adapter/support/table.ts', '[head, ...rows].map(', 'Array.of(head, ...rows).map('),
+    ),
   ],
   'test/core/machine/list-records.test.ts': [
-    bug('places-taken-twice', 'a second write from one state gets the places of the first one',
-      edit('core/machine/list-records.ts', 'workingCopies.delete(oldPlaces);', '')),
+    bug(
+      'places-taken-twice',
+      'a second write from one state gets the places of the first one',
+      edit('core/machine/list-records.ts', 'workingCopies.delete(oldPlaces);', ''),
+    ),
     bug(
       'each-entry-is-placed',
       'a step looks at each entry of a durable list',
