@@ -172,7 +172,7 @@ function watchMachine<S, M, Q, A, D>(
   return {
     start(given) {
       steps = 0;
-      const boot = freezeDeep(large?.withCopies(given, settings.stored) ?? given);
+      const boot = freezeDeep(large?.withCopies(node, given, settings.stored) ?? given);
       return guarded(
         () => 'at its start',
         [boot] as const,

@@ -15,9 +15,8 @@ import { isAsItsCopy } from '../world/plain-data.js';
 const DEEPEST = 32;
 
 export class LargeRecords {
-  /** By node and key: the latest value, if it was not copied. */
+  /** By node and key: the latest value that was stored without a copy. */
   readonly #latest = new Map<string, unknown>();
-  readonly #uncopied = new WeakSet<object>();
 
   /** @param takesCollections whether the codec keeps a `Map`, a `Set` and `undefined`. */
   constructor(readonly takesCollections: boolean) {}
@@ -31,15 +30,14 @@ export class LargeRecords {
     if (before === undefined && partsLeft(value, LONG_LIST) > 0) return false;
     if (!this.#isData(value, before, 0)) return false;
     this.#latest.set(place, value);
-    this.#uncopied.add(value);
     return true;
   }
 
-  /** Copies the records of a start that were stored without a copy. */
-  withCopies<Stored>(boot: Boot<Stored>, carrier: Carrier): Boot<Stored> {
+  /** Copies the records of a start that may have been stored without a copy. */
+  withCopies<Stored>(node: number, boot: Boot<Stored>, carrier: Carrier): Boot<Stored> {
     if (this.#latest.size === 0) return boot;
     const stored = boot.stored.map((record) =>
-      this.#uncopied.has(record.value as object)
+      this.#latest.has(`${node} ${record.key}`)
         ? { ...record, value: carrier(record.value, 'the value') as Stored }
         : record,
     );

@@ -34,7 +34,7 @@ it('a successor is the same exactly if its contents are, in the same order', () 
     const after = { ...large };
     for (const [name, i] of edits) {
       if (typeof i === 'number') after[name] = { i };
-      else delete after[name];
+      else Reflect.deleteProperty(after, name);
     }
     return isSameSuccessor({ map: large }, { map: after }) === isSameData(large, after);
   });

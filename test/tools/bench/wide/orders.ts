@@ -43,6 +43,6 @@ export async function mapConcurrently<Item, Result>(
 
 export async function countOf(items: AsyncIterable<unknown>): Promise<number> {
   let count = 0;
-  for await (const _ of items) count += 1;
+  for (const iterator = items[Symbol.asyncIterator](); (await iterator.next()).done !== true;) count += 1;
   return count;
 }

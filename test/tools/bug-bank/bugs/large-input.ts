@@ -99,7 +99,7 @@ export const LARGE_INPUT: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'large-record-never-copied',
       'a start gets the very objects that were stored',
-      edit(LARGE, 'this.#uncopied.add(value);', ''),
+      edit(LARGE, 'this.#latest.size === 0', 'this.#latest.size >= 0'),
     ),
     bug(
       'large-record-takes-a-map',
