@@ -1,6 +1,7 @@
 /** Deeply freezes plain data, and makes mutable copies of frozen data. */
 
 import { dateAt, isDate } from '../../core/data/date.js';
+import { namesToVisit, type Fields } from '../../core/data/field-changes.js';
 import { changedIndexes, LONG_LIST } from '../../core/data/list-changes.js';
 
 /**
@@ -18,13 +19,11 @@ export function freezeDeep<T>(value: T, before?: unknown): T {
   return value;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /** Like `freezeList`, it freezes before it descends, so that a cyclic value ends the recursion. */
 function freezeFields(fields: Fields, before: Fields | undefined): void {
   Object.freeze(fields);
   if (before === undefined) for (const item of Object.values(fields)) freezeDeep(item);
-  else for (const name of Object.keys(fields)) freezePart(fields[name], before[name]);
+  else for (const name of namesToVisit(before, fields)) freezePart(fields[name], before[name]);
 }
 
 function freezeList(list: readonly unknown[], before: readonly unknown[]): void {
@@ -66,14 +65,16 @@ export function thawedCopy(value: unknown, copies = new Map<object, unknown>()):
   }
   if (!isPlain(value)) return value;
   if (Array.isArray(value)) {
-    const copy: unknown[] = [];
+    const copy: unknown[] = [...(value as readonly unknown[])];
     copies.set(value, copy);
-    for (const item of value) copy.push(thawedCopy(item, copies));
+    for (let i = 0; i < copy.length; i += 1)
+      if (typeof copy[i] === 'object') copy[i] = thawedCopy(copy[i], copies);
     return copy;
   }
   const copy: Record<string, unknown> = {};
   copies.set(value, copy);
-  for (const [name, item] of Object.entries(value)) {
+  for (const name of Object.keys(value)) {
+    const item = (value as Fields)[name];
     if (name !== '__proto__') copy[name] = thawedCopy(item, copies);
     else
       Object.defineProperty(copy, name, {
