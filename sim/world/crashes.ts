@@ -75,7 +75,7 @@ function cutOff<S, M, Q, A, D>(
   // write is interrupted in its log stage.
   const isTorn = torn && log.length > 0;
   const begun = isTorn ? steps.indexOf(log) : below(steps.length, 8);
-  for (const step of steps.slice(0, begun)) done.push(...step);
+  for (const change of steps.slice(0, begun).flat()) done.push(change);
   // Once the log stage is durable, single keys of the last stage count as deleted too, because the log records them. Ranges that
   // were to be deleted may remain.
   if (log.length > 0 && done.length >= first.length + log.length)

@@ -77,7 +77,7 @@ export function checkSequences(
     unplaced += found.unplaced;
     for (const incarnation of found.incarnations) {
       allocations += incarnation.allocations.length;
-      violations.push(...violationsIn(incarnation, sequence, options));
+      for (const violation of violationsIn(incarnation, sequence, options)) violations.push(violation);
     }
   }
   return {

@@ -48,5 +48,5 @@ function closeMenus(): void {
 function goToMark(isForward: boolean): void {
   const { marks = [], n = 0 } = player.frame ?? {};
   const ahead = marks.map((mark) => mark.n).filter((event) => (isForward ? event > n : event < n));
-  if (ahead.length > 0) goTo({ n: isForward ? Math.min(...ahead) : Math.max(...ahead) });
+  if (ahead.length > 0) goTo({ n: ahead.reduce((a, b) => (isForward ? Math.min(a, b) : Math.max(a, b))) });
 }
