@@ -97,7 +97,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-asks-leaving-replica'],
     breaks: 'who is cut off says so',
   },
-  { scenario: 'scan-version-gone', mistakes: ['scan-not-restarted'], breaks: 'answers make sense' },
+  { scenario: 'scan-version-gone', mistakes: ['scan-not-restarted'], breaks: 'scans are of one time' },
   {
     scenario: 'scripts-commit-together',
     mistakes: ['commits-exceed-share'],

@@ -71,7 +71,7 @@ it('names a low disk while it lasts, and logs it once', async () => {
 
   for (const mebibytes of [200, 50, 0, 200]) {
     space.freeBytes = mebibytes << 20;
-    await vi.advanceTimersToNextTimerAsync();
+    await vi.advanceTimersByTimeAsync(1_000);
     counts.push(disk.warnings().length);
   }
 

@@ -208,8 +208,8 @@ export const ENTITIES: readonly Bug[] = [
     ),
     edit(
       'core/actors/entities/concluding.ts',
-      '  const write = writeOf(place, before,',
-      "  if (changes.added.some(({ kind }) => kind === 'effect')) outboxCommitted(turn, own, place, record.outbox ?? [], turn.clock.newest, 'written');\n  const write = writeOf(place, before,",
+      '  const write = writeOf(',
+      "  if (changes.added.some(({ kind }) => kind === 'effect')) outboxCommitted(turn, own, place, record.outbox ?? [], turn.clock.newest, 'written');\n  const write = writeOf(",
     ),
   ),
   bug(
