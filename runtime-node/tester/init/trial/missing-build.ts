@@ -8,7 +8,7 @@ import { fieldsOf } from '../packages.js';
 import { complaintsOf } from './evidence.js';
 import { sourcesMissFile, type Round } from './round.js';
 
-const ASKS_FOR_BUILD = /(?<![/\w.])build\b(?![/.(])/i;
+const ASKS_FOR_BUILD = /(?<![/\w.])build\b(?![/(]|\.\w)/i;
 const STACK_FRAME = /^\s*at /;
 const MISSES = /Cannot find|ENOENT|no such file/i;
 /** A quoted text, or else a word with a slash. */
