@@ -68,7 +68,7 @@ export function checkCommand(): Command {
     )
     .option(
       '--max-steps <n>',
-      'give up after N steps of the search, for each key',
+      'give up after N steps of the search (default: 4000000 for each key, or 50000000 for all transactions)',
       wholeNumber('--max-steps', 1),
     )
     .addOption(acceptOption('pass in spite of this gap in the history, as the report names it'))

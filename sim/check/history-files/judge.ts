@@ -42,7 +42,8 @@ export type JudgedModel = 'register' | 'cas-register' | 'kv' | HistoryModel;
 /** The options of `judgeHistory`. */
 export interface JudgeOptions {
   readonly model: JudgedModel;
-  readonly format: HistoryFormat | 'auto';
+  /** The default is `auto`, which finds the format from the text. */
+  readonly format?: HistoryFormat | 'auto';
   /** The initial value of a register, written as in the history. The default is nil. For kv it is the initial text of every key. */
   readonly initial?: string;
   /** The meaning of a `:fail` of a compare-and-set. The default is `not-executed`. */
@@ -99,8 +100,8 @@ const CAS_REGISTER: typeof casRegisterModel = { ...casRegisterModel, ...AS_WRITT
  * @throws UnreadableHistory, and nothing else for any text.
  */
 export function judgeHistory(text: string, options: JudgeOptions): Judgement {
-  const format = options.format === 'auto' ? guessFormat(text) : options.format;
-  const { model, initial } = options;
+  const { model, initial, format: given = 'auto' } = options;
+  const format = given === 'auto' ? guessFormat(text) : given;
   const recording = readRecording(text, format, {
     defersLists: model === 'list-append' || model === 'rw-register',
   });
@@ -147,13 +148,21 @@ function judged<S extends NonNullable<unknown>, I extends { readonly type: strin
     .filter(({ answeredAt }) => answeredAt !== undefined)
     .map(({ input }) => input.type);
   const answered = types.length;
-  const conclusion = conclude(checked.verdict, accept, [
+  // Without one decided key, nothing was checked, and no reason can make that valid.
+  const isUndecided =
+    checked.verdict === 'unknown' && checked.keys.every(({ verdict }) => verdict === 'unknown');
+  const conclusion = conclude(checked.verdict, isUndecided ? 'nothing' : accept, [
     ...findings,
     ...gapsInOperations(recording, types),
     // `gapsInOperations` has more to say about a history without answers.
     ...notesOfHistory(operations).filter(({ rule }) => rule !== 'nothing succeeded'),
     ...(checked.verdict === 'unknown'
-      ? [finding('the search gave up', 'Some keys are not decided. Raise --max-steps.')]
+      ? [
+          finding(
+            'the search gave up',
+            `${isUndecided ? 'No key is' : 'Some keys are not'} decided. The command's flag for the budget is --max-steps.`,
+          ),
+        ]
       : []),
     ...(checked.verdict === 'invalid' && initial === undefined ? adviceOnInitial(operations) : []),
   ]);
@@ -175,9 +184,7 @@ function judged<S extends NonNullable<unknown>, I extends { readonly type: strin
     })),
     anomalies: [],
     explanation:
-      checked.verdict === 'valid' && conclusion.verdict === 'unknown'
-        ? explainGaps(conclusion)
-        : explainCounterexample(result),
+      checked.verdict === conclusion.verdict ? explainCounterexample(result) : explainGaps(conclusion),
     picture: drawCounterexample(result),
   };
 }
@@ -221,23 +228,27 @@ type Conclusion = Pick<Judgement, 'verdict' | 'notes' | 'untested'>;
 /** @param checked the checker's own verdict. If that is `unknown`, a finding gives the cause. */
 function conclude(
   checked: Verdict,
-  accept: JudgeOptions['accept'],
+  accept: JudgeOptions['accept'] | 'nothing',
   findings: readonly Finding[],
 ): Conclusion {
-  const { untested } = sortFindings(findings, accept);
+  const { untested } = sortFindings(findings, accept === 'nothing' ? undefined : accept);
   const verdict = verdictOfKinds([
     ...(checked === 'invalid' ? (['broken'] as const) : []),
     ...untested.map(kindOf),
   ]);
   const textOf = (each: Finding): string =>
-    verdict === 'unknown' && untested.includes(each)
+    verdict === 'unknown' && accept !== 'nothing' && untested.includes(each)
       ? `${each.text}\n  if intended: --accept "${each.rule}"`
       : each.text;
   return { verdict, notes: findings.map(textOf), untested: [...new Set(untested.map(({ rule }) => rule))] };
 }
 
-function explainGaps({ notes }: Conclusion): string {
-  const headline = 'Unknown: the operations that were judged have a legal order, but this is not a pass.';
+/** For a verdict that is not the checker's own, because of a gap or because the gap is accepted. */
+function explainGaps({ verdict, notes }: Conclusion): string {
+  const headline =
+    verdict === 'valid'
+      ? 'Accepted: the keys that were decided have a legal order. The others are not checked.'
+      : 'Unknown: the operations that were judged have a legal order, but this is not a pass.';
   return [headline, ...notes.map((note) => `Note: ${note}`)].join('\n');
 }
 

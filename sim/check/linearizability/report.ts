@@ -81,7 +81,7 @@ function explainOther<I, O>({ verdict, keys }: CheckResult<I, O>): readonly stri
         (key) =>
           `  key ${quote(key.key)}: ${key.answered} answered, ${key.unanswered} unanswered, ${key.steps} steps`,
       ),
-    'Raise maxSteps, or make shorter histories with fewer operations that get no answer.',
+    'Raise maxSteps above these steps. The search is shorter if fewer operations overlap, and one without an answer overlaps all later ones.',
   ];
 }
 

@@ -90,11 +90,6 @@ it.each<[string, string, Partial<JudgeOptions>?]>([
   ['nothing was read', '0 :invoke :write 1\n0 :ok :write 1\n1 :invoke :read nil'],
   ['no write has a value', inJson.join('\n').replaceAll(/"value":"\d"/g, '"value":null')],
   ['the order of time is not known', TRANSACTIONS, { model: 'list-append' }],
-  [
-    'the search gave up',
-    `1 :invoke :write 1\n2 :invoke :write 3\n${GOOD}1 :ok :write 1\n2 :ok :write 3`,
-    { maxSteps: 1 },
-  ],
 ])('"%s" is the gap of %j, and only its name excuses it', (name, text, options) => {
   const judged = judge(text, options);
 
@@ -103,6 +98,39 @@ it.each<[string, string, Partial<JudgeOptions>?]>([
   expect(judged.explanation).toContain(`--accept "${name}"`);
   expect(judge(text, { ...options, accept: { other: 'a reason' } }).verdict).toBe('unknown');
   expect(judge(text, { ...options, accept: { [name]: 'a reason' } }).verdict).toBe('valid');
+});
+
+it('a search that gave up can be accepted only if it has decided a key', () => {
+  const on = (key: string, ...events: readonly (readonly [number, string, string, string])[]): string =>
+    events
+      .map(
+        ([process, type, f, value]) =>
+          `{:process ${process} :type ${type} :f ${f} :key "${key}" :value ${value}}\n`,
+      )
+      .join('');
+  const writers = [1, 2, 3, 4];
+  const hard = on(
+    'hard',
+    ...writers.map((process) => [process, ':invoke', ':write', `${process % 2}`] as const),
+    [0, ':invoke', ':read', 'nil'],
+    [0, ':ok', ':read', '0'],
+    ...writers.map((process) => [process, ':ok', ':write', `${process % 2}`] as const),
+  );
+  const easy = on('easy', [0, ':invoke', ':read', 'nil'], [0, ':ok', ':read', 'nil']);
+  const accepting = { maxSteps: 3, accept: { 'the search gave up': 'a reason' } };
+  const hint = expect.stringContaining('--accept "the search gave up"');
+
+  expect(judge(hard + easy, { maxSteps: 3 })).toMatchObject({ verdict: 'unknown', explanation: hint });
+  expect(judge(hard + easy, accepting)).toMatchObject({
+    verdict: 'valid',
+    explanation: expect.stringMatching(/^Accepted/),
+  });
+  expect(judge(hard, accepting)).toMatchObject({ verdict: 'unknown', untested: ['the search gave up'] });
+  expect(judge(hard, { maxSteps: 3 }).explanation).not.toEqual(hint);
+});
+
+it('the format may be left out', () => {
+  expect(judgeHistory(GOOD, { model: 'register' }).verdict).toBe('valid');
 });
 
 it.each<[string, string, Partial<JudgeOptions>?]>([

@@ -68,6 +68,11 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/sim/check/history-files/gaps.test.ts': [
     bug(
+      'undecided-history-accepted',
+      'a history is valid although the search has decided none of its keys',
+      edit('sim/check/history-files/judge.ts', "isUndecided ? 'nothing' : accept", 'accept'),
+    ),
+    bug(
       'cas-gets-no-hint',
       'a history that begins with a cas gets no hint on the initial value',
       edit('sim/check/history-files/judge.ts', " || typeOf(output) === 'swapped'", ''),
