@@ -10,7 +10,8 @@ export function existsCommand(io: CommandIo = PROCESS_IO): Command {
     .addHelpText(
       'after',
       `
-Exit codes: 0 it exists, 1 it does not, 2 bad arguments, 69 the cluster does not answer.
+Exit codes: 0 it exists, 1 it does not, 2 bad arguments, 3 that version is no longer kept, 69 the cluster does not
+answer.
 
 Example:
   wavetank exists greeting && echo hello`,

@@ -19,7 +19,8 @@ export function getCommand(io: CommandIo = PROCESS_IO): Command {
     .addHelpText(
       'after',
       `
-Exit codes: 0 found, 1 there is no such key, 2 bad arguments, 69 the cluster does not answer.
+Exit codes: 0 found, 1 there is no such key, 2 bad arguments, 3 that version is no longer kept, 69 the cluster does not
+answer.
 
 Examples:
   wavetank get greeting

@@ -19,9 +19,9 @@ export function refuseArguments(command: Command, message: string): never {
   return command.error(`error: ${message}`, { exitCode: ExitCode.badArguments });
 }
 
-/** Like `refuseArguments`, for a caught error. A bug in Wavetank is thrown on, because it is no bad argument. */
+/** Like `refuseArguments`, for a caught error. A bug in Wavetank is thrown on, and so is a refusal that is already printed. */
 export function refuseCaught(command: Command, error: unknown, prefix = ''): never {
-  if (ownFaultIn(error) !== undefined) throw error;
+  if (error instanceof CommanderError || ownFaultIn(error) !== undefined) throw error;
   return refuseArguments(command, prefix + reasonOf(error));
 }
 

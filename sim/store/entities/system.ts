@@ -238,7 +238,8 @@ function whyNotSimulated(
         .flatMap((old) => [old, entityNamed(entities, old.name) ?? old])
         .find((each, i, all) => isSilent(each) && !isSilent(all[i ^ 1] as Entity));
   if (silent !== undefined) {
-    return `the simulator does not know what to send to "${silent.name}". Add to its definition an arbitrary of fast-check, such as \`messages: fc.record({ type: fc.constant('Add'), work: fc.string() })\``;
+    const fields = silent.isWorkflow ? 'start: fc.string()' : "type: fc.constant('Add'), work: fc.string()";
+    return `the simulator does not know what to send to "${silent.name}". Add to its definition an arbitrary of fast-check, such as \`messages: fc.record({ ${fields} })\``;
   }
   const notOlder = previous.find(
     // A workflow may change without a new version. The sweep then tests whether the change breaks its open runs.
