@@ -132,7 +132,7 @@ describe('wavetank check', () => {
     [
       ['-', '--model', 'register', '--svg', '/nowhere/at/all.svg'],
       'cannot write /nowhere/at/all.svg',
-      'no such file',
+      'there is no folder',
     ],
   ])('ends with 2 for %o', (args, wrong, helpful) => {
     const { exitCode, errors } = check(args, INVALID);
