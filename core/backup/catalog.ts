@@ -187,12 +187,14 @@ export function leafOf(chain: Chain): Manifest {
  * Chooses the parent of an incremental backup. If there is none, `substitution` says why a full backup is taken instead.
  *
  * @param wanted the id of the parent; undefined for the newest backup of this cluster.
+ * @param descendsFrom whether the cluster's data has every write of a backup.
  * @throws BackupError if the wanted backup cannot be a parent.
  */
 export function chooseParent(
   catalog: Catalog,
   own: ClusterIdentity,
   wanted: string | undefined,
+  descendsFrom: (backup: Manifest) => boolean = () => true,
 ): { readonly parent: Manifest | undefined; readonly substitution: string | null } {
   const id = wanted ?? manifestsIn(catalog).findLast((manifest) => isOfCluster(manifest, own))?.id;
   if (id === undefined) return { parent: undefined, substitution: 'the store has no backup of this cluster' };
@@ -203,6 +205,11 @@ export function chooseParent(
     throw new BackupError('NeedsFull', `take a full backup, because the parent is damaged: ${chain.message}`);
   }
   checkOwn(leafOf(chain), own);
+  if (!descendsFrom(leafOf(chain))) {
+    const substitution = `this cluster has no record of the backup ${id}, as after a start from older copies of its folders`;
+    if (wanted === undefined) return { parent: undefined, substitution };
+    throw new BackupError('NeedsFull', `${substitution}: take a full backup`);
+  }
   if (chain.length < MAX_CHAIN_LENGTH) return { parent: leafOf(chain), substitution: null };
   return { parent: undefined, substitution: `a chain has at most ${MAX_CHAIN_LENGTH} backups` };
 }

@@ -34,11 +34,14 @@ export const HISTORY_HOLD_KEY_PREFIX: string = `${RESERVED_KEY_PREFIX}history-ho
 /** The prefix of the keys in `HOLDS_GROUP` that store the leases of nodes that take a backup (`placement/backup-learners.ts`). */
 const BACKUP_LEARNER_KEY_PREFIX = `${RESERVED_KEY_PREFIX}backup-learner:`;
 
+/** The key in `HOLDS_GROUP` that stores the times of the cluster's backups (`backup/taken.ts`). */
+export const TAKEN_BACKUPS_KEY: string = `${RESERVED_KEY_PREFIX}backups`;
+
 /** The key in `HOLDS_GROUP` that stores the retention policies (`partition/mvcc/policies.ts`). */
 export const RETENTION_POLICIES_KEY: string = `${RESERVED_KEY_PREFIX}retention`;
 
 /**
- * Whether the operation's key is reserved for a history hold, a backup lease or the retention policies. These keys are in the
+ * Whether the operation's key is reserved for a history hold, for backups or for the retention policies. These keys are in the
  * meta partition.
  */
 export function isAboutHistoryHold({ key }: { readonly type: string; readonly key?: string }): boolean {
@@ -46,6 +49,7 @@ export function isAboutHistoryHold({ key }: { readonly type: string; readonly ke
   return (
     key.startsWith(HISTORY_HOLD_KEY_PREFIX) ||
     key.startsWith(BACKUP_LEARNER_KEY_PREFIX) ||
+    key === TAKEN_BACKUPS_KEY ||
     key === RETENTION_POLICIES_KEY
   );
 }

@@ -3,15 +3,16 @@
 import { mapDelete, mapForEach } from '../collections/ordered-map.js';
 import { logIndex } from '../machine/units.js';
 import { ROSTER_KEY } from '../placement/roster.js';
+import { TAKEN_BACKUPS_KEY } from '../operations/hold-command.js';
 import { MAP_PREFIX } from '../operations/range-command.js';
 import type { PartitionState } from '../partition/partition.js';
 import { EMPTY_RETRY_TABLE } from '../partition/retry-table.js';
 import { BACKUP_LEARNER_KEY_PREFIX } from '../placement/backup-learners.js';
 
-/** The state of the meta partition without the roster, the partition map, the leases for backups and the retry records. Holds stay. */
+/** The state of the meta partition without the roster, the partition map, the keys for backups and the retry records. Holds stay. */
 export function withoutMembers(meta: PartitionState): PartitionState {
   const retries = { ...EMPTY_RETRY_TABLE, forgotten: meta.retries.forgotten };
-  let keys = mapDelete(meta.keys, ROSTER_KEY);
+  let keys = mapDelete(mapDelete(meta.keys, ROSTER_KEY), TAKEN_BACKUPS_KEY);
   mapForEach(meta.keys, (key) => {
     if (key.startsWith(MAP_PREFIX) || key.startsWith(BACKUP_LEARNER_KEY_PREFIX)) keys = mapDelete(keys, key);
   });

@@ -23,6 +23,8 @@ export const FEATURES = {
   marks: 9,
   // Backups have the leases of held locks.
   locksInBackups: 9,
+  // The meta partition has the times of the cluster's backups.
+  takenBackups: 9,
   // A key also ends by its date, unless it is marked as undated. Probes carry clocks.
   keyDates: 9,
   // A sequence keeps the allocation of each idempotency key in a row, for its whole time.

@@ -17,7 +17,9 @@ import {
   type Cut,
   type Images,
 } from '../../../core/backup/cut.js';
+import type { Manifest } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
+import { recordOfBackup } from '../../../core/backup/taken.js';
 import type { ImageName } from '../../../core/backup/task.js';
 import type { Clocks } from '../../../core/machine/machine.js';
 import { nodeId } from '../../../core/machine/units.js';
@@ -26,6 +28,7 @@ import type { NodeMachine } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { timeOfTurn } from '../../../core/node/turn.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import { realEnvironment } from '../../adapter/host/environment.js';
 import type { PinnedStorage, Storage } from '../../adapter/storage/open.js';
 import { reasonOf } from '../../adapter/storage/trouble.js';
@@ -59,10 +62,16 @@ export interface Cutter {
    * ends. Calls must not overlap.
    */
   withCut<T>(signal: AbortSignal, use: (images: Images, load: Load) => Promise<T>): Promise<T>;
+  /**
+   * Records a backup in the cluster, so that it can be a parent. If the cluster takes no write, the backup is still valid, but the
+   * next one is a full one.
+   */
+  record(backup: Manifest, parent: Manifest | undefined, signal: AbortSignal): Promise<void>;
 }
 
 const LOOK_EVERY_MS = 5;
 const ASK_AGAIN_MS = 100;
+const RECORD_ATTEMPTS = 10;
 /**
  * The maximum number of concurrent requests that a backup sends to the partitions. A cluster may have thousands of partitions,
  * and the node must keep serving clients.
@@ -129,6 +138,15 @@ export function createCutter(node: CutNode, timeoutMs: number): Cutter {
     nowMs() {
       const shown = senses.clocks();
       return (state === undefined ? shown : timeOfTurn(state.time, shown)).wall;
+    },
+    async record(backup, parent, signal) {
+      for (let attempt = 0; attempt < RECORD_ATTEMPTS && !signal.aborted; attempt += 1) {
+        const operation = state && recordOfBackup(state, backup, parent);
+        if (operation === undefined) return;
+        const answer = await node.request({ operation, isInternal: true }).catch(() => undefined);
+        if (answer?.code === KeyValueCode.set) return;
+        await sleep(ASK_AGAIN_MS);
+      }
     },
     async withCut(signal, use) {
       const pins: Partial<Record<ImageName, Pin>> = {};

@@ -9,7 +9,6 @@ import {
   problemWithFiles,
   type ClusterIdentity,
 } from '../../../core/backup/catalog.js';
-import { isBehind } from '../../../core/backup/cut.js';
 import {
   encodeManifest,
   manifestName,
@@ -17,6 +16,7 @@ import {
   type Manifest,
 } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
+import { descendsFrom } from '../../../core/backup/taken.js';
 import type { Cutter } from './cutter.js';
 import { infoOf, type BackupInfo } from './info.js';
 import { packs } from './packing.js';
@@ -36,8 +36,11 @@ export interface BackupSubject {
   clusterId(): string;
   nowMs(): number;
   /** Fixes a consistent state, then calls `planOf`, and writes the parts. */
-  capture(planOf: () => BackupPlan, surroundings: Surroundings, request: BackupRequest): Promise<Manifest>;
+  capture(planOf: Planner, surroundings: Surroundings, request: BackupRequest): Promise<Manifest>;
 }
+
+/** @param canBeParent whether the state has every write of an earlier backup. */
+type Planner = (canBeParent?: (backup: Manifest) => boolean) => BackupPlan;
 
 export interface Taker {
   readonly store: BackupStore;
@@ -65,10 +68,11 @@ export async function takeBackup(taker: Taker, request: BackupRequest): Promise<
   const gaps = { count: 0, first: [] as string[] };
   let manifest: Manifest;
   try {
-    const planOf = (): BackupPlan => {
+    const planOf: Planner = (canBeParent) => {
       // The cluster's id is read only after the cut, because a node that has just started may not know it earlier.
       const own = taker.own();
-      const { parent, substitution = null } = (catalog && chooseParent(catalog, own, request.parent)) ?? {};
+      const { parent, substitution = null } =
+        (catalog && chooseParent(catalog, own, request.parent, canBeParent)) ?? {};
       return {
         id,
         requested: request.kind,
@@ -109,20 +113,13 @@ export function storeSubject(cutter: Cutter): BackupSubject {
     clusterId: () => cutter.state()?.identity?.cluster ?? '',
     nowMs: () => cutter.nowMs(),
     capture: (planOf, surroundings) =>
-      cutter.withCut(surroundings.signal, (images, load) => {
-        const plan = planOf();
-        if (plan.parent !== undefined && isBehind(images, plan.parent.timeMs))
-          throw parentIsAhead(plan.parent);
-        return runTask(captureBackup(images, plan), { ...surroundings, load });
+      cutter.withCut(surroundings.signal, async (images, load) => {
+        const plan = planOf((backup) => descendsFrom(images, backup));
+        const manifest = await runTask(captureBackup(images, plan), { ...surroundings, load });
+        await cutter.record(manifest, plan.parent, surroundings.signal);
+        return manifest;
       }),
   };
-}
-
-function parentIsAhead({ id }: Manifest): BackupError {
-  return new BackupError(
-    'NeedsFull',
-    `the backup ${id} is newer than this cluster's data: take a full backup`,
-  );
 }
 
 /**

@@ -20,13 +20,14 @@ import {
   type Images,
 } from '../../../core/backup/cut.js';
 import { encodeManifest, manifestName, type Manifest } from '../../../core/backup/manifest.js';
+import { descendsFrom, recordOfBackup } from '../../../core/backup/taken.js';
 import { hexadecimal } from '../../../core/collections/hexadecimal.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import type { Clocks } from '../../../core/machine/machine.js';
 import { revision, type NodeId } from '../../../core/machine/units.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { ClientAnswer, Operation } from '../../../core/operations/command.js';
-import { SetFlag } from '../../../core/operations/key-value-command.js';
+import { KeyValueCode, SetFlag } from '../../../core/operations/key-value-command.js';
 import { backupLearnerWrite } from '../../../core/placement/backup-learners.js';
 import { headOf, mapIn, partitionsOf, rangesOf } from '../../../core/placement/partition-map.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
@@ -59,6 +60,8 @@ interface Attempt {
   readonly cut: Cut;
   readonly host: MemoryHost;
   readonly committed: readonly number[];
+  /** The backups that the cluster had recorded when this one began. */
+  readonly recorded: ReadonlySet<string>;
   /** By group: the time at which the backup's request to that group is sent again, if it has no answer. */
   readonly askAgainUs: Map<number, number>;
   readonly giveUpUs: number;
@@ -91,6 +94,8 @@ export function createBackupOperator(
   const below = (bound: number): number => drawBelow(random, bound, (draws += 1));
   const files = new Map<string, Uint8Array>();
   const taken: TakenBackup[] = [];
+  /** The ids of the backups whose record the cluster has acknowledged. */
+  const recorded = new Set<string>();
   const clocks = new Map<NodeId, Clocks>();
   let world: NodeWorld;
   let attempt: Attempt | undefined;
@@ -123,7 +128,7 @@ export function createBackupOperator(
     const cut = startCut(
       mainStateOf(node.state),
       now,
-      { partitions, readsMap: ranges !== undefined },
+      { partitions, readsMap: scenario.settings.node.meta },
       (image) => {
         host.pins[image] = new Map(nodeOf(world, node.id).disk.durable);
       },
@@ -136,6 +141,7 @@ export function createBackupOperator(
       cut,
       host,
       committed,
+      recorded: new Set(recorded),
       askAgainUs: new Map(),
       giveUpUs,
       isLast: world.calm,
@@ -197,6 +203,15 @@ export function createBackupOperator(
         'backups have all earlier commits',
         `node ${own.node} is behind the last backup`,
       );
+    if (
+      choice?.parent !== undefined &&
+      own.recorded.has(choice.parent.id) &&
+      !descendsFrom(images, choice.parent)
+    )
+      throw new PropertyBroken(
+        'backups have all earlier commits',
+        `node ${own.node} has no record of the last backup`,
+      );
     const task = captureBackup(images, {
       id: `00000000-0000-4000-8000-${hexadecimal((begun += 1), 12)}`,
       requested: choice === undefined ? 'Full' : 'Incremental',
@@ -218,9 +233,18 @@ export function createBackupOperator(
         const given = answerNeed(own.host, next.value);
         next = asProperty(() => task.next(given));
       }
+      record(own, next.value, choice?.parent);
       publish(own, images, next.value);
     };
     proceed();
+  }
+
+  function record({ node, cut }: Attempt, manifest: Manifest, parent: Manifest | undefined): void {
+    const operation = recordOfBackup(cut.state, manifest, parent);
+    if (operation === undefined) return;
+    ask(world, node, { operation, isInternal: true }, (answer) => {
+      if ((answer as ClientAnswer).code === KeyValueCode.set) recorded.add(manifest.id);
+    });
   }
 
   function publish({ committed, isLast }: Attempt, images: Images, manifest: Manifest): void {

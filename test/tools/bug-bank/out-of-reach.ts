@@ -13,6 +13,7 @@ export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'packed-snapshot-without-values',
   'leaders-oscillate',
   'leaders-spread-in-vain',
+  'backup-on-abandoned-parent',
 ];
 
 export const OUT_OF_REACH = `No scenario turns a voter into a learner, so none finds demoted-forgotten.

@@ -16,6 +16,20 @@ const OF_HASHED_KEYS: readonly Bug[] = [
     edit(CUT, 'watermarkOf(partition)', 'partition.lastModified'),
   ),
   bug(
+    'backup-not-recorded',
+    'the cluster records only the parent of a backup',
+    edit(
+      'core/backup/taken.ts',
+      'new Set([backup.timeMs, parent?.timeMs ?? backup.timeMs,',
+      'new Set([parent?.timeMs ?? 0,',
+    ),
+  ),
+  bug(
+    'backup-on-abandoned-parent',
+    'an incremental backup builds on a parent of which the cluster has no record',
+    edit('core/backup/taken.ts', 'taken.timesMs.includes(backup.timeMs)', 'true'),
+  ),
+  bug(
     'backup-time-by-clock',
     "the time of a backup is the node's, although writes have later ones",
     edit(CUT, 'endOfMillisecond(latestMs(cut))', 'endOfMillisecond(cut.now.wall)'),
