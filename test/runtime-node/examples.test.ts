@@ -40,7 +40,7 @@ function planted(source: string): string {
 
 /** The part of the output from the seed to the last step. */
 function storyIn(output: string): string | undefined {
-  return /^seed +\d+\nbroken .*?(?=^again )/ms.exec(output)?.[0];
+  return /^seed +\d+[^\n]*\nbroken .*?(?=^again )/ms.exec(output)?.[0];
 }
 
 for (const example of [...Object.keys(EXAMPLES), PROGRAMS_EXAMPLE] as Example[]) {

@@ -5,6 +5,7 @@
 
 import { radixGet } from '../../../core/collections/radix-array.js';
 import type { StoredRecord } from '../../../core/machine/machine.js';
+import { emptyOrderedMap } from '../../../core/collections/ordered-map.js';
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';
@@ -152,6 +153,17 @@ function versionOf({ newestVersion }: Release, state: NodeState): number {
     : newestVersion;
 }
 
+/** A node of an earlier release has no transactions that wait for a shared commit, and its scripts claim no keys. */
+function withNewFields(node: NodeWorld['nodes'][number]): NodeWorld['nodes'][number] {
+  if (node.state === undefined || !isOfRelease(node.state)) return node;
+  const { coordination, scripts } = node.state;
+  const added = {
+    ...(coordination && { coordination: { ...coordination, arrived: [] } }),
+    ...(scripts && { scripts: { ...scripts, claims: emptyOrderedMap<never>() } }),
+  };
+  return { ...node, state: { ...node.state, ...added } };
+}
+
 function begin(
   release: Release,
   scenario: UpgradeScenario,
@@ -170,7 +182,7 @@ function begin(
   const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
 
   const whatIsLeft = (healed: readonly NodeId[]): string | undefined =>
-    unsettled(nodes(), healed, groups) ?? leftBehind(nodes(), healed, context.nowUs());
+    unsettled(nodes(), healed, groups) ?? leftBehind(nodes().map(withNewFields), healed, context.nowUs());
 
   function finalize(opened: NodeWorld, attempt: number): void {
     if (!isFinalizing) return;
