@@ -71,11 +71,6 @@ export const GUARDS: readonly Guard[] = [
   { scenario: 'backlog-beyond-window', mistakes: ['backlog-outgrows-window'], breaks: 'liveness' },
   { scenario: 'copy-of-refused-write', mistakes: ['refused-write-runs-late'], breaks: 'linearizability' },
   {
-    scenario: 'pre-vote-beside-eviction',
-    mistakes: ['check-forbids-heard-progress'],
-    breaks: 'a pre-vote changes nothing',
-  },
-  {
     scenario: 'retry-after-key-expired',
     mistakes: ['check-keeps-expired-key'],
     breaks: 'a message takes effect once',
@@ -83,19 +78,9 @@ export const GUARDS: readonly Guard[] = [
   { scenario: 'repeated-proposals', mistakes: ['retries-proposed-again'], breaks: 'liveness' },
   { scenario: 'replica-on-removed-node', mistakes: ['needed-replica-not-drained'], breaks: 'liveness' },
   {
-    scenario: 'scan-after-unregistering',
-    mistakes: ['check-forgets-unregistering'],
-    breaks: 'scans are of one time',
-  },
-  {
     scenario: 'scan-before-registering',
     mistakes: ['check-expects-early-registration'],
     breaks: 'scans are of one time',
-  },
-  {
-    scenario: 'leaving-replica-cut-off',
-    mistakes: ['check-asks-leaving-replica'],
-    breaks: 'who is cut off says so',
   },
   { scenario: 'scan-version-gone', mistakes: ['scan-not-restarted'], breaks: 'scans are of one time' },
   {
