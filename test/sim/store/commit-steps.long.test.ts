@@ -18,7 +18,7 @@ const DOWN_MS = 1_500;
 const SETTLED_AFTER_MS = 150;
 
 /** A few transactions, one after another, and no faults. */
-function commits(seed: number): KeyValueScenario {
+function commits(seed: number, oneRoundCommits: number, operationsPerClient: number): KeyValueScenario {
   const scenario = scenarioOf('line', seed) as KeyValueScenario;
   const { settings, workload, calm } = scenario;
   return {
@@ -26,12 +26,13 @@ function commits(seed: number): KeyValueScenario {
     nodes: 3,
     settings: {
       ...settings,
+      node: { ...settings.node, oneRoundCommits },
       partitions: 3,
       readPercent: 0,
       services: 0,
       transactions: { percent: 100, kind: 'bank', keys: 6, insists: false },
     },
-    workload: { ...workload, clients: 1, operationsPerClient: 4, thinkMs: 1 },
+    workload: { ...workload, clients: 1, operationsPerClient, thinkMs: 1 },
     faults: [],
     calm: { ...calm, heal: 'all', atMs: 6_000, limitMs: 60_000 },
     minimumMs: 6_500,
@@ -72,12 +73,12 @@ function timesOfSteps(scenario: KeyValueScenario): readonly number[] {
 
 describe('commits over several partitions', () => {
   it.each([
-    [8, ['a transaction without a coordinator was aborted']],
-    [14, ['a transaction without a coordinator was aborted']],
-    // This seed commits in one round, where the votes decide.
-    [11, ['a resolver counted the votes: Abort', 'a resolver counted the votes: Commit']],
-  ])('outlive each node at every step (seed %i)', (seed, decisions) => {
-    const scenario = commits(seed);
+    [8, 0, 4, ['a transaction without a coordinator was aborted']],
+    [14, 0, 4, ['a transaction without a coordinator was aborted']],
+    // In a commit of one round, the votes decide.
+    [5, 1, 10, ['a resolver counted the votes: Abort', 'a resolver counted the votes: Commit']],
+  ])('outlive each node at every step (seed %i)', (seed, oneRoundCommits, operations, decisions) => {
+    const scenario = commits(seed, oneRoundCommits, operations);
     const times = timesOfSteps(scenario);
     const reached = new Set<string>();
     const failures: string[] = [];
