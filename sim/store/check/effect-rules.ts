@@ -1,5 +1,6 @@
 /** The rules for the messages, replies and writes of a step. */
 
+import type { ReadWait } from '../../../core/actors/background-writer/values.js';
 import { isWaiting } from '../../../core/actors/key-values/blocked-operations.js';
 import { fifoToArray } from '../../../core/collections/fifo.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
@@ -63,7 +64,8 @@ export function checkEffects(
         answers.waitsForKeys(node, { execution, index: group.partition.applied }, turn);
     });
   }
-  for (const wait of newReads(before?.values, state.values)) answers.waits(node, wait, turn);
+  for (const wait of newReads(before?.values, state.values))
+    if (before !== undefined || !isAnswered(state, wait)) answers.waits(node, wait, turn);
   if (thread !== undefined) {
     for (const wait of thread.left.flatMap(valueReadsOf)) answers.waits(node, wait, turn);
     for (const answer of thread.passed) answers.passed(node, answer, turn);
@@ -236,4 +238,12 @@ function hasOnlyExpiries(stored: Stored): boolean {
     const entry = decodeEntry(payload);
     return entry.ok && entry.value.type === 'Sweep';
   });
+}
+
+/** A stale read can time out before its node takes part in the cluster and the checks begin, while the disk still reads its value. */
+function isAnswered({ requests }: NodeState, { replyTo }: ReadWait): boolean {
+  if (replyTo.type !== 'Client') return false;
+  let isOpen = false;
+  radixForEach(requests, ({ token }) => void (isOpen ||= token === replyTo.token));
+  return !isOpen;
 }

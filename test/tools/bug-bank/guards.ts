@@ -172,6 +172,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'answers are true',
   },
   {
+    scenario: 'stale-read-before-taking-part',
+    mistakes: ['check-expects-asker-of-old-read'],
+    breaks: 'answers are asked for',
+  },
+  {
     scenario: 'late-lock-unheard',
     mistakes: ['check-expects-release-of-unheard-lock'],
     breaks: 'locks end with their transactions',

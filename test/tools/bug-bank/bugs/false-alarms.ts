@@ -6,6 +6,11 @@ const falseAlarm = bugsOf('false alarm');
 
 export const FALSE_ALARMS: readonly Bug[] = [
   falseAlarm(
+    'check-expects-asker-of-old-read',
+    'a stale read that has timed out before its node took part may not wait for the disk',
+    edit('sim/store/check/effect-rules.ts', 'before !== undefined || !isAnswered(state, wait)', 'true'),
+  ),
+  falseAlarm(
     'check-blames-old-message',
     'entries that were due at a leader are blamed on a message of an older term in the same turn',
     edit('sim/store/check/raft/raft-history.ts', '(hasProposed || (', '(('),
