@@ -32,6 +32,7 @@ import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import { realEnvironment } from '../../adapter/host/environment.js';
 import type { PinnedStorage, Storage } from '../../adapter/storage/open.js';
 import { reasonOf } from '../../adapter/storage/trouble.js';
+import type { Log } from '../../adapter/support/log.js';
 import { createLease } from './lease.js';
 import type { Surroundings } from './run-task.js';
 import { cancelled } from './store.js';
@@ -41,6 +42,7 @@ export interface CutNode {
   readonly partitions: number;
   readonly tuning?: { readonly meta?: boolean } | undefined;
   readonly storage: Pick<Storage<Stored>, 'pin'>;
+  readonly log: Log;
   /** Sends a request to the node. Rejects with `HostStopped` if the node stops before it answers. */
   request(call: ClientCall): Promise<ClientAnswer>;
   /** Keeps all partitions on the main thread during the work. Absent on a node with one thread. */
@@ -140,13 +142,18 @@ export function createCutter(node: CutNode, timeoutMs: number): Cutter {
       return (state === undefined ? shown : timeOfTurn(state.time, shown)).wall;
     },
     async record(backup, parent, signal) {
-      for (let attempt = 0; attempt < RECORD_ATTEMPTS && !signal.aborted; attempt += 1) {
+      for (let attempt = 0; attempt < RECORD_ATTEMPTS; attempt += 1) {
         const operation = state && recordOfBackup(state, backup, parent);
-        if (operation === undefined) return;
+        if (operation === undefined || signal.aborted) return;
         const answer = await node.request({ operation, isInternal: true }).catch(() => undefined);
         if (answer?.code === KeyValueCode.set) return;
         await sleep(ASK_AGAIN_MS);
       }
+      node.log.warn(
+        { event: 'backup-not-recorded', backup: backup.id },
+        `the cluster took no write, so it has no record of the backup ${backup.id}. ` +
+          'That backup can be restored, but it cannot be a parent: take a full backup when the cluster has a quorum',
+      );
     },
     async withCut(signal, use) {
       const pins: Partial<Record<ImageName, Pin>> = {};

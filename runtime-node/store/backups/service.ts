@@ -20,7 +20,6 @@ import { findGarbage } from '../../../core/backup/retention.js';
 import type { NodeMachine } from '../../../core/node/host.js';
 import { saySeldom } from '../../adapter/support/rate-limited-log.js';
 import { StartRefused } from '../../adapter/support/start-refused.js';
-import type { Log } from '../../adapter/support/log.js';
 import { reasonOf } from '../../adapter/storage/trouble.js';
 import { createCutter, type CutNode } from './cutter.js';
 import { deleteGarbage, provenGarbage, reportOf, type GarbageReport } from './garbage.js';
@@ -75,7 +74,6 @@ export interface RestoreAnswer {
 export interface BackupNode extends CutNode {
   readonly cluster: string;
   readonly dataFolder: string;
-  readonly log: Log;
 }
 
 const MAX_WAITING = 8;
