@@ -137,6 +137,21 @@ describe('scripts of one node on the same key', () => {
     );
   });
 
+  it('take turns also if more arrive at once than one turn may run', () => {
+    const { driver, cluster, node, counting, reads, values } = start(limited({ scriptSlicesPerTurn: 3 }));
+
+    const answers = askTogether(
+      driver,
+      node,
+      Array.from({ length: 20 }, () => increment),
+    );
+    cluster.pass(20, counting);
+    const early = codesOf(answers).filter((code) => code !== undefined).length;
+    cluster.pass(80, counting);
+
+    expect([early, new Set(codesOf(answers)), reads(), values(A)]).toEqual([9, new Set([SET]), 0, ['30']]);
+  });
+
   it('do not take turns on a key that they only read', () => {
     const { driver, cluster, node } = start();
     const reading = (key: string) => script(`let x = get "${C}" set "${key}" x`);

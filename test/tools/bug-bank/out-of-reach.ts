@@ -14,6 +14,7 @@ export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'leaders-oscillate',
   'leaders-spread-in-vain',
   'backup-on-abandoned-parent',
+  'burst-of-scripts-in-sessions',
 ];
 
 export const OUT_OF_REACH = `No scenario turns a voter into a learner, so none finds demoted-forgotten.

@@ -293,6 +293,16 @@ const SCRIPT_KEEPS_LOCKS = bug(
   ),
 );
 
+const BURST_IN_SESSIONS = bug(
+  'burst-of-scripts-in-sessions',
+  'scripts beyond the slices of a turn run in sessions, where the commits of the other scripts abort them',
+  edit(
+    'core/actors/scripts/scripts.ts',
+    'if (needsNoSession(turn, prepared.plan)) {',
+    'if (own.slices < turn.limits.scriptSlicesPerTurn && needsNoSession(turn, prepared.plan)) {',
+  ),
+);
+
 const COPY_KEEPS_LOCK = bug(
   'lock-of-a-copy-kept',
   'a copy of a request for a lock, delivered after the end of its session, locks the key again',
@@ -370,6 +380,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
   withForgetfulLeader(COPY_AFTER_COMMIT),
   withForgetfulLeader(REPEATED_AT_LEADER),
   under('hasty-scripts', SCRIPT_KEEPS_LOCKS),
+  under('transactions', BURST_IN_SESSIONS),
   OVERTAKEN,
   under('transactions', RELEASE_GIVEN_UP),
   under('transactions', ASKED_ANEW),
