@@ -76,15 +76,16 @@ describe('the manual', () => {
     );
   });
 
-  it('has the same medians next to etcd in the README as on the page on performance', () => {
-    const page = readFileSync(join(ROOT, 'runtime-node/docs/performance.md'), 'utf8');
-    const [, ...cells] = /1,500 puts a second: median *\|(.*)\|(.*)\|(.*)\|/.exec(page) ?? [];
-    const [etcd, together, spread] = cells.map((cell) => parseFloat(cell));
+  it('has the same figures next to etcd in the README as on the page on performance', () => {
+    const rowsOf = (file: string) =>
+      [...readFileSync(join(ROOT, file), 'utf8').matchAll(/^\|(.+?)\| +(\d.*?)\| +(\d.*?)\|/gm)].map((row) =>
+        row.slice(1).map((cell) => cell.trim()),
+      );
 
-    const readme = readFileSync(join(ROOT, 'README.md'), 'utf8').replaceAll('\n', ' ');
+    const headlines = rowsOf('README.md');
 
-    expect(readme).toContain(`takes ${spread} ms, or ${together} ms with all leaders on one node`);
-    expect(readme).toContain(`etcd takes ${etcd} ms`);
+    expect(headlines).not.toEqual([]);
+    expect(rowsOf('runtime-node/docs/performance.md')).toEqual(expect.arrayContaining(headlines));
   });
 
   it('keeps the pages that releases have named in messages, and in the files of their users', () => {
