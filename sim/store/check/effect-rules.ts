@@ -209,6 +209,7 @@ export function checkPreVoteChangesNothing(
   if (state.durableWrite > before.durableWrite || backgroundOf(state) > backgroundOf(before)) return;
   // Any turn of a group may give up a copy of the state that has stalled, and then drops its chunks.
   if (before.receiving.some((one) => one.term === COPY_TERM && !state.receiving.includes(one))) return;
+  if (turn.events.some((event) => onlyApplies(event, before, state))) return;
   // Any turn may evict values and pages to the disk: a thread's memory budget can shrink, and a storm can force packing.
   // Any message of a member may bring a new cluster version. And a leader notices an expiry in any turn of its group.
   // What a node has heard of its peers joins any write, but causes none.
@@ -230,6 +231,18 @@ export function checkPreVoteChangesNothing(
       `node ${node} wrote to its disk when asked for one`,
     );
   }
+}
+
+/**
+ * Any turn of a group may go on applying entries that were committed earlier, and a leader then proposes the work that has waited
+ * for them. The term and the vote must stay.
+ */
+function onlyApplies(event: NodeEvent, before: NodeState, after: NodeState): boolean {
+  if (event.type !== 'MessageReceived' || event.message.type !== 'Group') return false;
+  const was = radixGet(before.groups, event.message.group);
+  const is = radixGet(after.groups, event.message.group);
+  if (was === undefined || is === undefined || is.partition.applied <= was.partition.applied) return false;
+  return is.raft.term === was.raft.term && is.raft.vote === was.raft.vote;
 }
 
 function hasOnlyExpiries(stored: Stored): boolean {

@@ -227,5 +227,10 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-forbids-tick-at-pre-vote'],
     breaks: 'a pre-vote changes nothing',
   },
+  {
+    scenario: 'applying-at-pre-vote',
+    mistakes: ['check-forbids-applying-at-pre-vote'],
+    breaks: 'a pre-vote changes nothing',
+  },
   { scenario: 'version-before-replaced', mistakes: ['replaced-leaves-no-time'], breaks: 'the past is held' },
 ];

@@ -23,6 +23,22 @@ it('the identity record may join another write in the turn of a pre-vote, but no
   expect(writing('Identity')).toThrow('wrote to its disk');
 });
 
+it('a leader may write in the turn of a pre-vote if it applies an entry, but not for a new term', () => {
+  const stateOf = (applied: number, term: number) => {
+    const group = { partition: { applied }, raft: { term, vote: 1 } };
+    return { groups: inGroupOne(group), receiving: [], durableWrite: 0 };
+  };
+  const message = { type: 'Group', group: 1, message: { type: 'PreVoteRequest' } };
+  const turn = { now: { monotonic: 0 }, events: [{ type: 'MessageReceived', message }] };
+  const effects = [{ type: 'Persist', changes: [{ type: 'Put', key: 'log', value: { type: 'Other' } }] }];
+  const reaching = (state: object) => () =>
+    checkPreVoteChangesNothing(nodeId(1), stateOf(5, 2) as never, turn as never, { state, effects } as never);
+
+  expect(reaching(stateOf(6, 2))).not.toThrow();
+  expect(reaching(stateOf(5, 2))).toThrow('wrote to its disk');
+  expect(reaching(stateOf(6, 3))).toThrow('wrote to its disk');
+});
+
 it('a scan may show a bucket with a longer name once its key space has been unregistered', () => {
   const [registered, none] = [{ ranges: [{ keySpace: 'timed' }] }, { ranges: [] }];
   const isOfRanges = (...versions: object[]) =>

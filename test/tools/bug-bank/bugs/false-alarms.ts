@@ -6,6 +6,11 @@ const falseAlarm = bugsOf('false alarm');
 
 export const FALSE_ALARMS: readonly Bug[] = [
   falseAlarm(
+    'check-forbids-applying-at-pre-vote',
+    'a leader may not propose what has waited for an entry that it applies in the turn of a pre-vote',
+    edit('sim/store/check/effect-rules.ts', 'onlyApplies(event, before, state))) return;', 'false)) return;'),
+  ),
+  falseAlarm(
     'check-expects-asker-of-old-read',
     'a stale read that has timed out before its node took part may not wait for the disk',
     edit('sim/store/check/effect-rules.ts', 'before !== undefined || !isAnswered(state, wait)', 'true'),
