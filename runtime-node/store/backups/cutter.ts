@@ -151,8 +151,8 @@ export function createCutter(node: CutNode, timeoutMs: number): Cutter {
       }
       node.log.warn(
         { event: 'backup-not-recorded', backup: backup.id },
-        `the cluster took no write, so it has no record of the backup ${backup.id}. ` +
-          'That backup can be restored, but it cannot be a parent: take a full backup when the cluster has a quorum',
+        `the cluster did not confirm its record of the backup ${backup.id}. ` +
+          'Without that record, no incremental backup can build on it: take a full backup when the cluster takes writes again',
       );
     },
     async withCut(signal, use) {
