@@ -39,7 +39,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: shard
-          image: wavetank-sweep:0.8.0
+          image: wavetank-sweep:0.9.0
           command: [sh, -c]
           args:
             - >-

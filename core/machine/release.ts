@@ -1,7 +1,7 @@
 /** A workflow runs partly on the code of the package that defined it. So that package and the node must be of one release. */
 
 /** The version in `package.json`. */
-export const RELEASE: string = '0.8.0';
+export const RELEASE: string = '0.9.0';
 
 const DEFINED_BY = Symbol.for('wavetank.release');
 

@@ -17,10 +17,11 @@ export const CLUSTER_VERSIONS = {
   7: { release: 'release 0.6.0', protocol: 14, dataFormat: 14, backupFormat: 7 },
   8: { release: 'release 0.7.0', protocol: 15, dataFormat: 15, backupFormat: 8 },
   9: { release: 'release 0.8.0', protocol: 16, dataFormat: 16, backupFormat: 9 },
+  10: { release: 'release 0.9.0', protocol: 17, dataFormat: 17, backupFormat: 10 },
 } as const;
 
 /** Says which formats the nodes of a cluster use. */
-export type ClusterVersion = 8 | 9;
+export type ClusterVersion = 9 | 10;
 export type KnownVersion = keyof typeof CLUSTER_VERSIONS;
 
 /** Oldest first. */
@@ -28,9 +29,9 @@ export const KNOWN_VERSIONS = Object.keys(CLUSTER_VERSIONS).map(Number) as reado
 /** The oldest cluster version whose data this program reads. Its partitions archive revisions by other rules. */
 export const FIRST_CLUSTER_VERSION = 1;
 /** The oldest cluster version at which a node runs. A folder of an earlier one is converted to it when it is opened. */
-export const PREVIOUS_VERSION = 8;
+export const PREVIOUS_VERSION = 9;
 /** The version of a new cluster, and of an upgraded one after it is finalized. */
-export const CLUSTER_VERSION = 9;
+export const CLUSTER_VERSION = 10;
 
 /** The part of a node's membership state from which the cluster version follows. */
 interface Versioned {

@@ -1,5 +1,5 @@
 # The image of a node and of the command line. Build it in the project's folder:
-#   docker build -f runtime-node/deploy/Dockerfile -t wavetank:0.8.0 .
+#   docker build -f runtime-node/deploy/Dockerfile -t wavetank:0.9.0 .
 # A node in a container listens beyond loopback, so it needs WAVETANK_CERTS and WAVETANK_ACCESS_FILE, as in compose.yaml.
 
 FROM node:24-bookworm-slim AS build

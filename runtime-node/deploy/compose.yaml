@@ -5,7 +5,7 @@
 name: wavetank
 
 x-container: &container
-  image: wavetank:0.8.0
+  image: wavetank:0.9.0
   pull_policy: never
   read_only: true
   cap_drop: [ALL]

@@ -44,7 +44,7 @@ export async function clustersOfRelease(
     return Object.assign(cluster, {
       convert(next: unknown = system, nodes: readonly number[] = ALL) {
         for (const node of ALL) cluster.stop(node);
-        Object.assign(options, { host: hostAt(8), create: undefined });
+        Object.assign(options, { host: hostAt(9), create: undefined });
         cluster.delays = () => [0];
         restart(cluster, nodes, next);
       },

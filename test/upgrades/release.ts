@@ -18,11 +18,12 @@ export const RELEASE_COMMITS = {
   6: '3321292d',
   7: '29f694c0',
   8: 'edcd616c',
+  9: 'a8a5c4394',
 } as const;
 export type ReleaseNumber = keyof typeof RELEASE_COMMITS;
 export const ALL_RELEASES = Object.keys(RELEASE_COMMITS).map(Number) as readonly ReleaseNumber[];
 /** The only release whose nodes can run beside ours. */
-export const NEWEST_RELEASE: ReleaseNumber = 8;
+export const NEWEST_RELEASE: ReleaseNumber = 9;
 
 const BUILDS = join(ROOT, 'dist', 'previous-release');
 

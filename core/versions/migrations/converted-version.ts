@@ -1,4 +1,4 @@
-/** Releases before 0.7.0: the record that a folder of the store gets when it is converted. */
+/** Releases before 0.8.0: the record that a folder of the store gets when it is converted. */
 
 import { FIRST_CLUSTER_VERSION, PREVIOUS_VERSION, type StoredClusterVersion } from '../cluster-version.js';
 

@@ -32,7 +32,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: backup
-              image: wavetank:0.8.0
+              image: wavetank:0.9.0
               args: [backup, create, --endpoints, 'https://wavetank:2070']
               env:
                 - name: WAVETANK_CA
@@ -97,7 +97,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: backup
-              image: wavetank:0.8.0
+              image: wavetank:0.9.0
               args: [backup, create, --incremental, --endpoints, 'https://wavetank:2070']
               env:
                 - name: WAVETANK_CA

@@ -58,7 +58,7 @@ spec:
                     app.kubernetes.io/component: node
       containers:
         - name: node
-          image: wavetank:0.8.0
+          image: wavetank:0.9.0
           args: [serve]
           env:
             - name: WAVETANK_ID

@@ -10,7 +10,7 @@ import { listStuck } from '../../../core/replicated/mending.js';
 import { stuckMessages } from '../../../runtime-node/store/observe/stuck-messages.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
-import { handCluster, hostAt, restart } from '../replicated/cluster.js';
+import { handCluster, restart } from '../replicated/cluster.js';
 import { startApplication } from './application.js';
 
 const effect = (name: string, options = {}) =>
@@ -100,7 +100,7 @@ function replicated(): Subject {
     apply: ({ notes }, message: Message, context) => handle(notes, message, context),
     reads: { notes: ({ notes }) => notes },
   });
-  const cluster = handCluster(system, {}, 1, { host: hostAt(8) });
+  const cluster = handCluster(system, {}, 1);
   return {
     send: (command) => void cluster.ask({ command }),
     pass: (ms) => cluster.run(ms),

@@ -137,18 +137,6 @@ describe('a replica whose state differs', () => {
     cluster.pass(3_000);
     expect(valuesIn(cluster)).toEqual(['right', 'right', 'right']);
   });
-
-  it('is left alone while the upgrade is pending', () => {
-    const cluster = start(3, { clusterVersion: 8, meta: true });
-    falsify(cluster, 2);
-
-    cluster.pass(5_000, (one) => {
-      expect(JSON.stringify(one.message)).not.toContain('DigestNote');
-      return true;
-    });
-
-    expect(outvoted(cluster)).toEqual([]);
-  });
 });
 
 describe('nobody is outvoted', () => {

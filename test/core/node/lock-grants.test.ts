@@ -44,14 +44,3 @@ it('a leader gives no token of the next term, and none that is not exact', () =>
   expect(refusal(0, TOKENS_PER_TERM)?.reason).toContain('restart');
   expect(refusal(2 ** 53, 0)?.outcome.code).toBe(LockCode.errored);
 });
-
-it('no claim enters the log while the upgrade is pending', () => {
-  const node = startReadyNode({ clusterVersion: 8 });
-
-  const granted = answer(node, { ...ACQUIRE, claim: 7 });
-
-  expect(granted).toMatchObject({ code: LockCode.locked, grantedMs: 60_000 });
-  expect(granted).not.toHaveProperty('isClaimed');
-  expect(answer(node, { ...ACQUIRE, claim: 8 })).toMatchObject({ grantedMs: 0 });
-  expect(answer(node, { type: 'ReleaseLock', ...LOCK, claim: 7 })?.code).toBe(LockCode.mustRetry);
-});

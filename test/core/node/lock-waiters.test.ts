@@ -197,23 +197,6 @@ it('a release and the next grant share a round of the log', () => {
   expect(groupOf(cluster.leader().state, 1).raft.log.lastIndex).toBe(lastIndex + 2);
 });
 
-it('while an upgrade is pending, a request does not wait', () => {
-  const ask = asker(startReadyCluster(3, { clusterVersion: 8 }));
-  const acquire = (owner: number) =>
-    ask(
-      1,
-      call({
-        type: 'AcquireLock',
-        resource: 'job',
-        owner: Uint8Array.of(owner),
-        expiresMs: LEASE_MS,
-        waitMs: 500,
-      }),
-    );
-
-  expect([acquire(1)().code, acquire(2)().code]).toEqual([locked, busy]);
-});
-
 describe('sessions that wait for a key', () => {
   const [A, B] = [keyIn(1), keyIn(2)];
 

@@ -2,14 +2,14 @@ import { describe, expect, it } from 'vitest';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { nodeId } from '../../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand } from '../../../core/messages/admin.js';
-import { CLUSTER_VERSION_RECORD, hasFeature } from '../../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION_RECORD, versionInUse } from '../../../core/versions/cluster-version.js';
 import { convertedVersion } from '../../../core/versions/migrations/converted-version.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { groupOf, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
 const CURRENT = { meta: true, checksIdentity: true, partitions: 1 };
-const PENDING = { ...CURRENT, clusterVersion: 8 } as const;
+const PENDING = { ...CURRENT, clusterVersion: 9 } as const;
 const FINALIZE = { type: 'FinalizeUpgrade' } as const;
 const FINALIZED = ['finalized', 'finalized', 'finalized'];
 
@@ -65,28 +65,9 @@ function beginToFinalize(cluster: TestCluster): void {
 }
 
 it('a node does not run at a version before the previous one', () => {
-  expect(() => startCluster(1, { ...CURRENT, clusterVersion: 7 as never })).toThrow(
-    'must be 8 or 9, but is 7',
+  expect(() => startCluster(1, { ...CURRENT, clusterVersion: 8 as never })).toThrow(
+    'must be 9 or 10, but is 8',
   );
-});
-
-describe('while the upgrade is pending', () => {
-  it('refuses the conditions of a deletion, which the previous release would drop', () => {
-    const cluster = startCluster(3, PENDING);
-    cluster.pass(3_000);
-    const conditions = { flags: 8, compareValue: null, compareRevision: 0 as never };
-    const operation = { type: 'Delete', key: 'k', conditions } as const;
-    const handle = { id: { node: nodeId(2), wall: 1, counter: 0 } as never, coordinatorKey: 'c' };
-
-    cluster.ask(1, 1_001, { operation });
-    cluster.ask(1, 1_002, {
-      transaction: { type: 'OperateInTransaction', handle, operationId: 'o', operation },
-    });
-
-    const { answers, said } = cluster.node(1);
-    for (const answer of [answers.get(1_001), said.get(1_002)])
-      expect(answer?.reason).toMatch(/^conditions of delete and extend need the new formats/);
-  });
 });
 
 describe('finalizing', () => {
@@ -165,15 +146,15 @@ describe('finalizing', () => {
     write(cluster, 1);
   });
 
-  it('enables the new features, also after restarts', () => {
+  it('raises the version in use, also after restarts', () => {
     const cluster = pendingCluster();
-    const enabled = () => cluster.ids.map((id) => hasFeature(cluster.node(id).state.membership, 'marks'));
-    expect(enabled()).toEqual([false, false, false]);
+    const versions = () => cluster.ids.map((id) => versionInUse(cluster.node(id).state.membership));
+    expect(versions()).toEqual([9, 9, 9]);
 
     order(cluster, FINALIZE);
     for (const id of cluster.ids) cluster.restart(id);
 
-    expect(enabled()).toEqual([true, true, true]);
+    expect(versions()).toEqual([10, 10, 10]);
   });
 
   it('is not caused by a node with the folder of another cluster', () => {
@@ -191,7 +172,7 @@ describe('finalizing', () => {
     cluster.turn(2, {
       type: 'MessageReceived',
       from,
-      message: { type: 'MemberMessage', from, to, message: ask, clusterVersion: 9 },
+      message: { type: 'MemberMessage', from, to, message: ask, clusterVersion: 10 },
     });
 
     expect(phases(cluster)).toEqual(['pending', 'pending', 'pending']);
@@ -251,7 +232,7 @@ describe('after the upgrade', () => {
     other.turn(2, {
       type: 'MessageReceived',
       from: nodeId(1),
-      message: { type: 'MemberMessage', from: nodeId(1), to: nodeId(2), message: ask, clusterVersion: 8 },
+      message: { type: 'MemberMessage', from: nodeId(1), to: nodeId(2), message: ask, clusterVersion: 9 },
     });
 
     expect(phases(other)).toEqual([undefined, undefined, undefined]);

@@ -161,25 +161,19 @@ describe('when the time is up', () => {
   });
 });
 
-it.each([
-  [8, { type: 'Done', value: 3 }],
-  [9, { code: 'invalidInput' }],
-] as const)(
-  'at cluster version %i, a retry with a header finds the key that either release has stored',
-  (version, other) => {
-    const cluster = handCluster(map, {}, 3, { host: hostAt(version) });
-    const withHeader = (header: string, value: number) =>
-      cluster.ask({
-        command: ['a', value],
-        idempotencyKey: `digest of ${header} and ${value}`,
-        header,
-      } as never);
-    cluster.ask({ command: ['a', 1], idempotencyKey: 'digest of old and 1' });
+it('a retry with a header finds the key that either release has stored', () => {
+  const cluster = handCluster(map);
+  const withHeader = (header: string, value: number) =>
+    cluster.ask({
+      command: ['a', value],
+      idempotencyKey: `digest of ${header} and ${value}`,
+      header,
+    } as never);
+  cluster.ask({ command: ['a', 1], idempotencyKey: 'digest of old and 1' });
 
-    expect([withHeader('old', 1), withHeader('new', 1), withHeader('new', 1)]).toEqual([1, 2, 2].map(done));
-    expect(withHeader('new', 2)).toMatchObject(other);
-  },
-);
+  expect([withHeader('old', 1), withHeader('new', 1), withHeader('new', 1)]).toEqual([1, 2, 2].map(done));
+  expect(withHeader('new', 2)).toMatchObject({ code: 'invalidInput' });
+});
 
 it('the requests that wait at the leader have a limit', () => {
   const cluster = handCluster(map, { maxUncommittedBytes: 1_000 });

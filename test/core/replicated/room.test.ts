@@ -14,7 +14,7 @@ const REFUSED = {
 const DONE = { type: 'Done' };
 
 function clusterWith(heaps: Record<number, number>, tuning = {}) {
-  const cluster = handCluster(map, tuning, 3, { heaps, host: hostAt(8) });
+  const cluster = handCluster(map, tuning, 3, { heaps, host: hostAt(9) });
   let count = 0;
   return {
     ...cluster,
@@ -116,11 +116,11 @@ it('the machine knows when its upgrade is finalized, and keeps its other facts',
   const cluster = clusterWith({});
   cluster.report(2, true);
 
-  cluster.ask({ host: { clusterVersion: 9 } }, 2);
+  cluster.ask({ host: { clusterVersion: 10 } }, 2);
 
-  expect(cluster.state(1).host.clusterVersion).toBe(8);
+  expect(cluster.state(1).host.clusterVersion).toBe(9);
   expect(cluster.state(2).host).toMatchObject({
-    clusterVersion: 9,
+    clusterVersion: 10,
     heap: { fullAtBytes: expect.any(Number) },
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Releases before 0.7.0: a node finalizes the upgrade of its folder to `PREVIOUS_VERSION` by itself. No entry, snapshot or record
- * is rewritten. Each write leaves a state that a finalization by 0.7.0 leaves too, so after a crash the next start repeats it.
+ * Releases before 0.8.0: a node finalizes the upgrade of its folder to `PREVIOUS_VERSION` by itself. No entry, snapshot or record
+ * is rewritten. Each write leaves a state that a finalization by 0.8.0 leaves too, so after a crash the next start repeats it.
  */
 
 import type { StoredRecord } from '../../../../core/machine/machine.js';

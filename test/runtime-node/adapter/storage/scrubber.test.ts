@@ -324,7 +324,7 @@ it('a raised format is no damage, and a repair keeps it', async () => {
       folder,
       identity: FILED.identity,
       codec: { encode: encodeStored, decode: decodeStored },
-      versionOfNewFolder: () => Promise.resolve(8),
+      versionOfNewFolder: () => Promise.resolve(9),
       storesVersion: true,
     },
     'from memory',
@@ -333,14 +333,14 @@ it('a raised format is no damage, and a repair keeps it', async () => {
   const write = startWriting(storage);
   const scrubber = defined(storage.scrubber());
 
-  await write({ type: 'Put', key: CLUSTER_VERSION_RECORD, value: { type: 'ClusterVersion', version: 9 } });
+  await write({ type: 'Put', key: CLUSTER_VERSION_RECORD, value: { type: 'ClusterVersion', version: 10 } });
   await scrubber.pass(Infinity);
   expect(scrubber.status()).toMatchObject(SOUND);
   await rm(join(folder, 'wal/identity'));
   await scrubber.pass(Infinity);
   await scrubber.heal();
 
-  expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":16');
+  expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":17');
 });
 
 it('a check and a repair do not overlap with the replacement of their file', async () => {

@@ -42,23 +42,23 @@ function nodeAt(version: ClusterVersion) {
 }
 
 it('a node takes no message of a finalized peer before its own folder has the version', async () => {
-  const node = nodeAt(8);
+  const node = nodeAt(9);
   node.receive('old');
 
-  node.greet(9, true);
-  node.greet(9, true);
+  node.greet(10, true);
+  node.greet(10, true);
   node.receive('early');
   await node.endWrite();
   node.receive('new');
 
-  expect(node.events).toEqual(['got old', 'hello at 9', 'new connections', 'machine at 9', 'got new']);
+  expect(node.events).toEqual(['got old', 'hello at 10', 'new connections', 'machine at 10', 'got new']);
   expect(node.finalize).toHaveBeenCalledOnce();
 });
 
 it('a node whose folder cannot be written stops, and announces nothing', async () => {
-  const node = nodeAt(8);
+  const node = nodeAt(9);
 
-  node.greet(9, true);
+  node.greet(10, true);
   await node.endWrite(new Error('no space'));
   node.receive('new');
 
@@ -66,9 +66,9 @@ it('a node whose folder cannot be written stops, and announces nothing', async (
 });
 
 it('a node does not follow a peer that began with an empty folder', async () => {
-  const node = nodeAt(8);
+  const node = nodeAt(9);
 
-  node.greet(9, false);
+  node.greet(10, false);
   await node.endWrite();
 
   expect(node.finalize).not.toHaveBeenCalled();

@@ -102,23 +102,23 @@ it.each([
     await greeting();
     const database = new Level(folder);
     const identity = await database.get(IDENTITY_KEY);
-    await database.put(IDENTITY_KEY, identity.replace('"format":16', `"format":${format}`));
+    await database.put(IDENTITY_KEY, identity.replace('"format":17', `"format":${format}`));
     await database.close();
     const identityFile = await cacheLogIdentity(folder);
     await identityFile.replace(
-      sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":16', `"format":${ofLog}`))),
+      sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":17', `"format":${ofLog}`))),
     );
 
     expect(await greeting()).toBe('late value 9');
 
     await database.open();
-    expect(await database.get(IDENTITY_KEY)).toContain('"format":16');
+    expect(await database.get(IDENTITY_KEY)).toContain('"format":17');
     await database.close();
-    expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":16');
+    expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":17');
   },
 );
 
-it('a folder of format 15 keeps it until a cluster version is stored, and leaves that version to the record', async () => {
+it('a folder of format 16 keeps it until a cluster version is stored, and leaves that version to the record', async () => {
   const folder = await temporaryFolder();
   const open = () =>
     openStorage<Stored>({
@@ -127,7 +127,7 @@ it('a folder of format 15 keeps it until a cluster version is stored, and leaves
       codec: { encode: encodeStored, decode: decodeStored },
       isState: isStateKey,
       keepsOldFormat: true,
-      versionOfNewFolder: () => Promise.resolve(8),
+      versionOfNewFolder: () => Promise.resolve(9),
       storesVersion: true,
     });
   const write = async (key: string, value: Stored): Promise<string> => {
@@ -139,16 +139,16 @@ it('a folder of format 15 keeps it until a cluster version is stored, and leaves
     await storage.close();
     return readFile(join(folder, 'wal/identity'), 'latin1');
   };
-  const value = { type: 'ClusterVersion', version: 9 } as const;
+  const value = { type: 'ClusterVersion', version: 10 } as const;
 
-  expect(await write('other', value)).toContain('"format":15');
-  expect(await write(CLUSTER_VERSION_RECORD, value)).toContain('"format":16');
-  expect(await write('after a restart', value)).toContain('"format":16');
+  expect(await write('other', value)).toContain('"format":16');
+  expect(await write(CLUSTER_VERSION_RECORD, value)).toContain('"format":17');
+  expect(await write('after a restart', value)).toContain('"format":17');
 
   // After a crash between the two writes, the node must still know that its cluster has an upgrade.
   const storage = await open();
   await storage.close();
-  expect(storage.clusterVersion).toBe(8);
+  expect(storage.clusterVersion).toBe(9);
 });
 
 it("the key of the store's version means nothing in the folder of another machine", async () => {
@@ -157,7 +157,7 @@ it("the key of the store's version means nothing in the folder of another machin
     folder,
     identity: { cluster: 'c', node: 1, partitions: 1, voters: [1] },
     codec: textCodec,
-    versionOfNewFolder: () => Promise.resolve(8),
+    versionOfNewFolder: () => Promise.resolve(9),
   });
 
   await new Promise((completed, failed) => {
@@ -167,5 +167,5 @@ it("the key of the store's version means nothing in the folder of another machin
   });
   await storage.close();
 
-  expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":15');
+  expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":16');
 });
