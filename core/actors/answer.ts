@@ -4,7 +4,6 @@ import { logIndex, NO_NODE, type GroupId, type LogIndex } from '../machine/units
 import type { ReplyAddress } from '../messages/execution.js';
 import type { ForwardResult, TryAgain } from '../messages/node-message.js';
 import type { Answer as PartitionAnswer } from '../partition/contents.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import { sendAtOnce } from './outbox.js';
 import { send, type GroupView, type Turn } from './turn.js';
 
@@ -26,7 +25,7 @@ export function answer(
         type: 'ForwardAnswer',
         group,
         requestId,
-        result: sendable(turn, result),
+        result,
       });
     }
     case 'Admin': {
@@ -44,13 +43,6 @@ export function answer(
         result,
       });
   }
-}
-
-/** A result without the field that the previous release lacks. */
-function sendable(turn: Turn, result: ForwardResult): ForwardResult {
-  if (result.type !== 'Executed' || result.isTooOld !== true || isEnabled(turn, 'marks')) return result;
-  const { isTooOld: _isTooOld, ...plain } = result;
-  return plain;
 }
 
 /**

@@ -4,7 +4,6 @@ import type { ClockReading } from '../clock/cluster-time.js';
 import { boundsOfMajority, type Bounds, type ClockRules } from '../clock/majority-time.js';
 import { wallMs } from '../machine/units.js';
 import { rosterVoters } from '../placement/roster.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import type { Turn } from './turn.js';
 import { rosterOf } from './views.js';
 
@@ -19,16 +18,12 @@ export function clockReading({ shown, time }: Turn): ClockReading | undefined {
 export function clockRules(turn: Turn): ClockRules {
   const { node: self, maxClockErrorMs, maxClockDriftPercent: driftPercent } = turn.options;
   const voters = turn.shared?.voters ?? rosterVoters(rosterOf(turn));
-  const hasRoundTrips = isEnabled(turn, 'keyDates');
-  return { self, voters, maxClockErrorMs, driftPercent, hasRoundTrips };
+  return { self, voters, maxClockErrorMs, driftPercent };
 }
 
 export function majorityTime(turn: Turn): Bounds {
   const { shown, now, time } = turn;
-  const rules = clockRules(turn);
   // A clock that has just jumped ahead does not count yet, even if it is the only one.
   const own = { leastMs: Math.min(shown.wall, now.wall) - now.monotonic, mostMs: shown.wall - now.monotonic };
-  const { leastMs, mostMs } = boundsOfMajority(time.reports, own, now.monotonic, rules);
-  // Without round trips, the other clocks may only look slow.
-  return { leastMs, mostMs: rules.hasRoundTrips === true ? mostMs : Math.max(mostMs, own.mostMs) };
+  return boundsOfMajority(time.reports, own, now.monotonic, clockRules(turn));
 }

@@ -23,7 +23,6 @@ import { advanceLog, leastMark, withMarkedWrite } from './ephemeral-marks.js';
 import { addedBy, refusedByShare } from './ephemeral-share.js';
 import { refusedByTokens, withTokensOf } from './ephemeral-tokens.js';
 import { refusedByFullNode } from './full-nodes.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import { mayExtend } from './operation-kinds.js';
 import { newTimestamp } from './outbox.js';
 import { afterTransactions, startsLeases } from './prepared-leases.js';
@@ -93,8 +92,7 @@ export function changeEphemeral(
   const { state, leases, starts, bytes = 0, checkAt } = known.ephemeral;
   const soon = monotonicMs(turn.now.monotonic + EPHEMERAL_CHECK_MS);
   const plain: Command = { requestId, basis: state.applied, stampedAt: newTimestamp(turn), ...asked };
-  const stampsExtension = mayExtend(asked.operation) && isEnabled(turn, 'validatedExpiry');
-  const command: Command = stampsExtension ? { ...plain, stampsExtension } : plain;
+  const command: Command = mayExtend(asked.operation) ? { ...plain, stampsExtension: true } : plain;
   const entry = entryOf(startsLeases(asked.operation) ? { ...command, startsLeases: true } : command);
   const index = logIndex(state.applied + 1);
   const applied = applyEntry(state, index, entry, turn.options.retryWindow, WITH_PACKED_RETRIES);

@@ -23,7 +23,6 @@ import {
 } from '../leases/leases.js';
 import { present } from '../machine/assert.js';
 import { leadOf } from '../leases/timing.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { Expiry, Operation, Work } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
@@ -43,7 +42,7 @@ import { writtenBy } from '../partition/written-keys.js';
 /** Has consensus propose a write, together with the expiries of everything that it touches. */
 export function proposeWithExpiries(turn: Turn, own: LeaderActor, execution: Execution<Work>): void {
   const state = leadingState(own);
-  if (state !== undefined && mustAwaitEarlierTerms(turn, own.group, execution))
+  if (state !== undefined && mustAwaitEarlierTerms(own.group, execution))
     return answer(
       turn,
       execution,
@@ -54,13 +53,9 @@ export function proposeWithExpiries(turn: Turn, own: LeaderActor, execution: Exe
 }
 
 /** A new leader finds expired keys only after it has applied the entries of earlier terms. Until then a write would take them as live. */
-function mustAwaitEarlierTerms(
-  turn: Turn,
-  group: GroupView,
-  { operation, replyTo }: Execution<Work>,
-): boolean {
+function mustAwaitEarlierTerms(group: GroupView, { operation, replyTo }: Execution<Work>): boolean {
   if (leadOf(group) !== undefined || replyTo.type === 'Admin' || replyTo.type === 'Entity') return false;
-  return dependsOnExpiry(operation) && isEnabled(turn, 'validatedExpiry');
+  return dependsOnExpiry(operation);
 }
 
 /** The expiries of everything that a persistent operation touches; undefined for none. */

@@ -12,13 +12,12 @@ import { monotonicMs, type MonotonicMs } from '../machine/units.js';
 import type { Work } from '../operations/command.js';
 import type { KeyEntry } from '../operations/entries.js';
 import { givesLeases } from '../partition/transactions/write-intents.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import { majorityTime } from './clocks.js';
 import type { Turn } from './turn.js';
 
 /** Whether the command of this work gets the field `isUndated`. */
 export function isUndated(turn: Turn, work: Work, stampedAt: Timestamp): boolean {
-  if (!givesTimeToLive(work) || !isEnabled(turn, 'keyDates')) return false;
+  if (!givesTimeToLive(work)) return false;
   return turn.now.monotonic + majorityTime(turn).mostMs > stampedAt.wall + turn.options.maxClockErrorMs;
 }
 
@@ -34,7 +33,7 @@ export function dateOf(
   turn: Turn,
   { expires, isUndated }: Pick<KeyEntry, 'expires' | 'isUndated'>,
 ): number | undefined {
-  if (isUndated === true || !isEnabled(turn, 'keyDates')) return undefined;
+  if (isUndated === true) return undefined;
   return expires.wall + turn.options.maxClockErrorMs;
 }
 
@@ -61,6 +60,6 @@ export function wallOffsetOf({ now }: Turn): number {
 
 /** Whether the dates in a leader's table are expected too late, because the time has jumped ahead since they were entered. */
 export function hasTimeJumped(turn: Turn, wallOffsetMs: number | undefined): boolean {
-  if (wallOffsetMs === undefined) return isEnabled(turn, 'keyDates');
+  if (wallOffsetMs === undefined) return true;
   return wallOffsetOf(turn) - wallOffsetMs > turn.options.maxClockErrorMs / 2;
 }

@@ -71,8 +71,8 @@ export type MemoryLimits = Pick<FullNodeOptions, 'maxKeyBytesInMemory' | 'maxVal
 export interface Shared {
   readonly member: NodeId;
   readonly time: ClusterTime;
-  /** The voters of the cluster, whose clocks count. Absent before cluster version 9. @internal */
-  readonly voters?: readonly NodeId[];
+  /** The voters of the cluster, whose clocks count. @internal */
+  readonly voters: readonly NodeId[];
   readonly isDiskLow: true | undefined;
   /** True if this node campaigns later than others, so that they win elections. See `Membership`. */
   readonly reluctant: boolean;

@@ -10,7 +10,6 @@ import { mapForEach } from '../collections/ordered-map.js';
 import { monotonicMs, type MonotonicMs } from '../machine/units.js';
 import { sameAddress, type Execution } from '../messages/execution.js';
 import { MAX_WAIT_MS } from '../operations/transaction-command.js';
-import { isEnabled } from '../versions/cluster-version.js';
 import { answer, tryAgain } from './answer.js';
 import type { LeaderActor, LeaderState } from './leader-state.js';
 import { hasRoomInTable } from './lock-room.js';
@@ -34,7 +33,7 @@ export function lockSpaceOf(operation: object): LockSpace {
 
 /** The longest wait of a request that this node sends. It must be answered before the node gives it up. */
 export function longestWaitMs(turn: Turn): number {
-  return isEnabled(turn, 'lockWaiters') ? Math.min(MAX_WAIT_MS, turn.options.requestTimeoutMs >> 1) : 0;
+  return Math.min(MAX_WAIT_MS, turn.options.requestTimeoutMs >> 1);
 }
 
 /** Stores a table, and when the leader must look at it again. */

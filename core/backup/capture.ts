@@ -14,7 +14,7 @@ import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import type { LockEntry } from '../partition/lock-entry.js';
 import { isPlaceholder, revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';
-import { CLUSTER_VERSIONS, hasFeature, versionInUse } from '../versions/cluster-version.js';
+import { CLUSTER_VERSIONS, versionInUse } from '../versions/cluster-version.js';
 import type { KeyChange } from '../watches/change.js';
 import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/stored-maps.js';
 import { forEachArchived, openArchiveReader, type ArchiveReader } from './archive-reader.js';
@@ -65,7 +65,7 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const writer = startParts(plan.id, partBytes, plan.isPacked);
   const { layout, removed } = images;
   const policyVersions = policyVersionsOf(images);
-  const lockWaitMs = hasHeldLocks(images) ? yield* lockWaitOf(images) : 0;
+  const lockWaitMs = yield* lockWaitOf(images);
   const ofCluster = {
     ...(removed && { removed }),
     ...(policyVersions.length > 0 && { policyVersions }),
@@ -200,20 +200,16 @@ function changed(current: KeyVersion | undefined, change: KeyChange): KeyVersion
 }
 
 /** Captures the fencing tokens, and the holders. A state that is newer than the timestamp does no harm. */
-function* captureLocks({ images, after, since, writer }: Capture): Task<void> {
+function* captureLocks({ after, since, writer }: Capture): Task<void> {
   const locks = openCursor(after, STORED_LOCKS, '');
   for (let seen = 1; yield* nextEntry(locks); seen += 1) {
     const lock = locks.value as LockEntry;
     const { fencingToken, lastModified, owner, lapsed } = lock;
-    const held = owner !== null && !lapsed && hasHeldLocks(images) && { expiresMs: longestOf(lock) };
+    const held = owner !== null && !lapsed && { expiresMs: longestOf(lock) };
     if (held || isLater(lastModified, since))
       yield* writeRecord(writer, { type: 'Lock', name: locks.key, fencingToken, ...held });
     if (seen % LOCKS_BETWEEN_PAUSES === 0) yield PAUSE;
   }
-}
-
-function hasHeldLocks({ after }: Images): boolean {
-  return hasFeature(after.membership, 'locksInBackups');
 }
 
 function* lockWaitOf({ layout, after }: Images): Task<number> {

@@ -13,7 +13,6 @@ import { TAKEN_BACKUPS_KEY } from '../operations/hold-command.js';
 import { SetFlag, type SetOperation } from '../operations/key-value-command.js';
 import { META_GROUP } from '../placement/roster.js';
 import { CLUSTER_VERSIONS } from '../versions/cluster-version.js';
-import { FEATURES } from '../versions/features.js';
 import { isBehind, type Images } from './cut.js';
 import { formatOf, type Manifest } from './manifest.js';
 
@@ -53,7 +52,7 @@ export function recordOfBackup(
 
 /** A backup of an earlier format comes from a cluster version that recorded none. */
 function isRecorded(backup: Manifest): boolean {
-  return formatOf(backup) >= CLUSTER_VERSIONS[FEATURES.takenBackups].backupFormat;
+  return formatOf(backup) >= CLUSTER_VERSIONS[9].backupFormat;
 }
 
 interface Taken {

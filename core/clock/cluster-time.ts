@@ -202,16 +202,16 @@ function estimate(time: ClusterTime, now: MonotonicMs, rules: ClockRules): Clust
     const offsetMs = voter === self ? ownMs : report?.offsetMs;
     if (offsetMs === undefined) continue;
     shown.push(offsetMs);
-    const isMeasured = rules.hasRoundTrips === true && report !== undefined;
-    latest.push(isMeasured ? Math.min(latestOf(report, now, rules), Number.MAX_SAFE_INTEGER) : offsetMs);
+    latest.push(
+      report === undefined ? offsetMs : Math.min(latestOf(report, now, rules), Number.MAX_SAFE_INTEGER),
+    );
   }
   const majority = Math.floor(voters.length / 2) + 1;
   if (voters.length === 0 || shown.length < majority) {
     const relayed = reports.findLast((report) => report.estimateMs !== undefined)?.estimateMs;
     if (relayed === undefined) return time;
     // Nothing bounds the delay of a relayed estimate.
-    const unsure = rules.hasRoundTrips === true && { delayMs: Number.MAX_SAFE_INTEGER };
-    return withFields(time, { estimateMs: relayed, source: 'relayed', ...unsure });
+    return withFields(time, { estimateMs: relayed, source: 'relayed', delayMs: Number.MAX_SAFE_INTEGER });
   }
   shown.sort((a, b) => a - b);
   const least = shown[shown.length - majority] as number;

@@ -26,8 +26,6 @@ export interface ClockRules {
   readonly maxClockErrorMs: number;
   /** @internal */
   readonly driftPercent?: number;
-  /** Whether the nodes measure how long their reports take. @internal */
-  readonly hasRoundTrips?: boolean;
 }
 
 /** Older reports are ignored. */
@@ -75,9 +73,9 @@ function boundsOf(reports: readonly ClockReport[], node: NodeId, now: number, ru
 
 /** The most that the reporting clock can show. A delayed message makes a clock look slow, and only a round trip bounds the delay. */
 export function latestOf(report: ClockReport, now: number, rules: ClockRules): number {
-  const { offsetMs, at, ceiling } = report;
-  if (ceiling !== undefined) return Math.max(offsetMs, ceiling.offsetMs + driftSince(ceiling.at, now, rules));
-  return rules.hasRoundTrips === true ? Infinity : offsetMs + driftSince(at, now, rules);
+  const { offsetMs, ceiling } = report;
+  if (ceiling === undefined) return Infinity;
+  return Math.max(offsetMs, ceiling.offsetMs + driftSince(ceiling.at, now, rules));
 }
 
 /** How far two clocks may have drifted apart. */

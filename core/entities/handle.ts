@@ -209,7 +209,7 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
   // `stored` is already a new copy. Workflows use the framework's own handler, so they skip the immer draft, which would double
   // the cost of a step.
   const stored = stateInRecord(entity, before) as object;
-  const shape = entity.isWorkflow || input.isBeforeShapes ? undefined : checkShape(entity, before, stored);
+  const shape = entity.isWorkflow ? undefined : checkShape(entity, before, stored);
   const draft = entity.isWorkflow ? stored : drafts.createDraft(stored);
   const isLimited = !entity.isWorkflow;
   const context = contextOf(entity, asked, {

@@ -20,8 +20,6 @@ export interface EntityInput {
   readonly clockMs?: number;
   /** The prefix for the ids of the messages that the handler sends (`idPrefix`). */
   readonly ids: string;
-  /** True while the cluster lacks `entityShapes`: until the upgrade from release 0.7.0 is finalized. */
-  readonly isBeforeShapes?: boolean;
   /** The message is the result of a call that a workflow has stopped. */
   readonly isOfStoppedCall?: boolean;
   /** Absent for the defaults. */

@@ -28,7 +28,6 @@ export interface Decider extends Pick<Call, 'maxBytes' | 'safeBytes' | 'fullDisk
   readonly node: number;
   readonly index: number;
   readonly heading: Heading;
-  readonly hasUserKeys: boolean;
   /** If present, the command gets this instead of being run. */
   readonly refusal?: Refused;
   readonly enter?: Enter;
@@ -67,7 +66,7 @@ const KEYS_FULL = encodeAnswer(
 
 /** Runs the next command of the first request in the queue, or answers that request. */
 export function decideRequest(decider: Decider, before: Draft, queued: Queued): Draft {
-  const request = withRowOfKey(decider, before.replica, queued);
+  const request = withRowOfKey(before.replica, queued);
   const begun = before.open ?? beginRequest(decider, before.replica, request);
   if (typeof begun === 'string') return answered(before, request, begun);
   const place = begun.place + begun.commands.length;
@@ -90,10 +89,10 @@ export function decideRequest(decider: Decider, before: Draft, queued: Queued): 
 }
 
 /**
- * Chooses the row of an idempotency key. A retry must find its first attempt, whichever release has stored that, and also under a leader
- * that does not know yet that the upgrade is finalized. Release 0.7.0 finds only shared rows, which may have the user in their digest.
+ * Chooses the row of an idempotency key. A retry must find its first attempt, whichever release has stored that. Releases before
+ * 0.8.0 stored shared rows, which may have the user in their digest.
  */
-function withRowOfKey({ hasUserKeys }: Decider, { sessions, service }: Served, request: Queued): Queued {
+function withRowOfKey({ sessions, service }: Served, request: Queued): Queued {
   const { known, header, user } = request;
   if (known?.id.startsWith(SHARED_KEY_PREFIX) !== true) return request;
   const isUsed = (id: string): boolean =>
@@ -102,7 +101,7 @@ function withRowOfKey({ hasUserKeys }: Decider, { sessions, service }: Served, r
   const keys = header === undefined ? [sent] : [sent, header];
   const own = keys.map((key) => idOfKey(user, key));
   const shared = keys.map((key) => SHARED_KEY_PREFIX + key);
-  const id = [...own, ...shared].find(isUsed) ?? (hasUserKeys ? idOfKey(user, header ?? sent) : known.id);
+  const id = [...own, ...shared].find(isUsed) ?? idOfKey(user, header ?? sent);
   const isWithoutUser = lastRequestOf(sessions, id)?.number === known.number;
   return { ...request, known: { id, number: isWithoutUser ? known.number : mixText(known.number, user) } };
 }

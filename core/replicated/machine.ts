@@ -26,7 +26,7 @@ import { codeAt, type Code } from './code.js';
 import { bytesOf, digestOf } from './contents.js';
 import { joinCluster, tryFounding } from './founding.js';
 import type { HostFacts } from './host-facts.js';
-import { hasFeature, replicaOf } from './leading.js';
+import { replicaOf } from './leading.js';
 import { MAX_STATE_BYTES } from './limits.js';
 import { allowForLongTurn, busyMsOf } from './long-turns.js';
 import { followRoster } from './members.js';
@@ -384,7 +384,7 @@ function sendDurable(work: Work): void {
         applied: state.applied,
         digest: state.digest,
         heap: state.host.heap,
-        ...(diskFullAtBytes !== undefined && hasFeature(work, 'fullDisks') && { diskFullAtBytes }),
+        ...(diskFullAtBytes !== undefined && { diskFullAtBytes }),
         ...(busyMs && { busyMs }),
         marks: marksFor(work, to, body),
         ...(via !== undefined && { isToPassOn: true }),

@@ -36,7 +36,7 @@ import {
 } from './deciding.js';
 import { largeBytesOf, largeResultOf, stagesOf, withLargeResult } from './large-result.js';
 import { assertLead, type Ahead, type Clock, type LargeResult } from './lead.js';
-import { changeLead, hasFeature, leadOf, replicaOf, respond, turnAway, wallOfMajority } from './leading.js';
+import { changeLead, leadOf, replicaOf, respond, turnAway, wallOfMajority } from './leading.js';
 import { mayRunLong } from './long-turns.js';
 import { endOrders } from './mending.js';
 import { nextMigrationSteps } from './migration.js';
@@ -248,7 +248,6 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
     safeBytes,
     fullDisk: fullDisk === 0 ? node : fullDisk,
     isHeapLimit: maxBytes < work.code.maxBytes,
-    hasUserKeys: hasFeature(work, 'userKeys'),
     isForDebugger,
   };
 }

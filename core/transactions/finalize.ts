@@ -178,7 +178,7 @@ function partsOf(turn: SessionTurn): Frozen {
     const participant =
       context.map === undefined ? view.participant : participantOf(turn, key, view.participant);
     const part = partAt(participant);
-    if (observed) part.reads.push(observationOf(view, context.validatesExpiry === true));
+    if (observed) part.reads.push(observationOf(view));
     if (staged === undefined) return;
     part.writes.push(staged);
     if (session.lastKey !== undefined && key !== session.lastKey) return;

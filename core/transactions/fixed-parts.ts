@@ -16,13 +16,11 @@ type OpenPart = { -readonly [Field in keyof Part]: Part[Field] };
  * @param commits false if the script is rolled back. Its writes are left out then.
  * @param shownKey the key whose revision the commit must return, if any. Its partition becomes the anchor, because only the
  *   anchor returns revisions.
- * @param withExpiry as for `observationOf`.
  */
 export function fixedPartsOf(
   views: readonly KeyView[],
   commits: boolean,
   shownKey: string | undefined,
-  withExpiry: boolean,
 ): readonly Part[] {
   const parts: OpenPart[] = [];
   const onlyRead: OpenPart[] = [];
@@ -35,7 +33,7 @@ export function fixedPartsOf(
     let part = parts.find((one) => one.participant.group === participant.group);
     if (part === undefined)
       parts.push((part = { participant, writes: EMPTY_LIST, reads: EMPTY_LIST, record: undefined }));
-    if (view.observed) part.reads = listWith(part.reads, observationOf(view, withExpiry));
+    if (view.observed) part.reads = listWith(part.reads, observationOf(view));
     if (staged === undefined) onlyRead.push(part);
     else part.writes = listWith(part.writes, staged);
     if (staged !== undefined && view.key === shownKey) anchor = part;

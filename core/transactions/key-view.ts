@@ -196,13 +196,12 @@ export function sameBase(a: Compared, b: Compared): boolean {
   return a.exists === b.exists && a.revision === b.revision && sameExpiry;
 }
 
-/** @param withExpiry false while an upgrade is pending: replicas of the previous release would not compare the expiry. */
-export function observationOf({ key, base }: KeyView, withExpiry: boolean): Observation {
-  if (base.exists && withExpiry) {
+export function observationOf({ key, base }: KeyView): Observation {
+  if (base.exists) {
     const { expires = ZERO_TIMESTAMP } = base;
     return { type: 'Key', key, exists: true, revision: revision(base.revision), expires };
   }
-  const observation = { type: 'Key', key, exists: base.exists, revision: revision(base.revision) } as const;
+  const observation = { type: 'Key', key, exists: false, revision: revision(base.revision) } as const;
   return base.unwritten === undefined ? observation : { ...observation, at: base.unwritten.at };
 }
 

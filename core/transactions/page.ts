@@ -53,7 +53,7 @@ export function mergePage(
   const observation: RangeObservation = {
     type: 'Range',
     prefix,
-    ...(operation.inRange && turn.context.observesBuckets === true && { inBucket: true }),
+    ...(operation.inRange && { inBucket: true }),
     ...(from !== undefined && { from }),
     ...(seenTo !== undefined && { to: seenTo }),
     at: page.at,

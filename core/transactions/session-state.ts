@@ -268,10 +268,6 @@ export interface SessionContext {
   readonly map?: PartitionMap | undefined;
   /** Whether a commit may take one round; see `CommitInput.oneRound`. */
   readonly oneRoundCommits?: boolean;
-  /** Whether partitions know `inBucket` of an observation. */
-  readonly observesBuckets?: boolean;
-  /** Whether a commit checks the expiry of the keys that were read; see `KeyObservation.expires`. */
-  readonly validatesExpiry?: boolean;
   /** The most keys that a session may write, and locks that it may hold; 0 or absent for no limit. */
   readonly maxMutations?: number;
   /** The longest wait of one request for a lock; 0 or absent if leaders keep no requests. */

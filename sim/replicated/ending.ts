@@ -82,7 +82,7 @@ function applyItem(code: TestedCode, before: Replica, item: Item, calls: Applied
   const heading = { now, clockMs, leader: 'last', maxSessionBytes: 0, maxKeyBytes: 0 };
   const node = { code: withoutClocks(code), node: 1, isForDebugger: false };
   const { replica, decisions } = decideOwn(
-    { ...node, index: 0, heading, maxBytes: code.maxBytes, isHeapLimit: false, hasUserKeys: true },
+    { ...node, index: 0, heading, maxBytes: code.maxBytes, isHeapLimit: false },
     {
       replica: beginEntry(before, heading),
       queue: emptyFifo(),

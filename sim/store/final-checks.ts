@@ -65,7 +65,6 @@ export function judgeRun(
   // If the faults destroyed too many disks, the remaining replicas may lack committed data.
   const final = scenario.expect === 'refusal' ? [] : finalKeys(whole, references);
   const reclaims = reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
-  const wasPending = scenario.settings.upgrade !== undefined;
   const failure =
     failureBy(() => checkConvergence(whole), context.nowUs()) ??
     failureBy(() => checkRecords(whole), context.nowUs()) ??
@@ -73,12 +72,7 @@ export function judgeRun(
     failureBy(() => checkStamps(stamps), context.nowUs()) ??
     failureBy(
       () =>
-        checkServices(
-          serviceHistory(history),
-          clocks,
-          { reclaims, hasPlaceholders: !wasPending },
-          context.listener,
-        ),
+        checkServices(serviceHistory(history), clocks, { reclaims, hasPlaceholders: true }, context.listener),
       context.nowUs(),
     ) ??
     failureBy(() => checkTransactions(attempts, final, context.nowUs(), context.listener), context.nowUs()) ??
@@ -93,10 +87,7 @@ export function judgeRun(
   });
   const { verdict } = checked;
   if (verdict !== 'invalid') {
-    const ofWatches = failureBy(
-      () => checkWatches(watchers.finish(), references, wasPending),
-      context.nowUs(),
-    );
+    const ofWatches = failureBy(() => checkWatches(watchers.finish(), references), context.nowUs());
     return { verdict: ofWatches === undefined ? verdict : 'invalid', failure: ofWatches };
   }
   const detail = explainCounterexample(checked);
@@ -121,7 +112,6 @@ function checkObserved(
 ): void {
   const [violation] = checkClientHistory(observed, {
     keepsToDrift: keepsToDrift(scenario),
-    countsFromPrepare: scenario.settings.upgrade === undefined,
     dates: { ended: dates.ended, earlyMs: dates.earlyMs() },
   });
   if (violation !== undefined) throw new PropertyBroken(violation.property, violation.detail);

@@ -56,7 +56,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const stamps = createStamps();
   const pages = createKeyPages();
   const references: Reference[] = [];
-  const watchers = createWatchers(scenario.seed, settings.partitions, settings.upgrade !== undefined);
+  const watchers = createWatchers(scenario.seed, settings.partitions);
   const ranges = createRangeHooks(scenario, references, context);
   const threads = settings.threads && createThreadHooks(scenario, settings.threads, context);
   const backups =

@@ -101,7 +101,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
   },
   conditions: {
     type: 'truth',
-    about: 'Deletes and extensions have conditions too. Not with a pending upgrade.',
+    about: 'Deletes and extensions have conditions too.',
   },
   erases: {
     type: 'truth',

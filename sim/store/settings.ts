@@ -30,7 +30,7 @@ export interface KeyValueSettings {
   readonly backups?: boolean;
   /** Whether the deletes among the `services` operations erase their keys, including the history, while an operator compacts the nodes. */
   readonly erases?: boolean;
-  /** Whether deletes and extensions have conditions too. A cluster with a pending upgrade would refuse them. */
+  /** Whether deletes and extensions have conditions too. */
   readonly conditions?: boolean;
   /** An operator changes the retention policies; absent for none. */
   readonly policies?: boolean;

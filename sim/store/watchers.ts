@@ -52,8 +52,7 @@ const FIRST_IMPATIENT = 2;
 const CHOOSES_TIME = 3;
 const RECENT_TIMES = 16;
 
-/** @param wasPending whether the cluster began at an earlier version, whose extensions have no times of their own. */
-export function createWatchers(seed: number, partitions: number, wasPending: boolean): Watchers {
+export function createWatchers(seed: number, partitions: number): Watchers {
   const random = streamOf(seed, 'watchers');
   let draws = 0;
   const below = (bound: number): number => drawBelow(random, bound, (draws += 1));
@@ -104,7 +103,7 @@ export function createWatchers(seed: number, partitions: number, wasPending: boo
       scope,
       keysOnly: below(8) === 0,
       knowsIndexes: number !== 1,
-      from: number === CHOOSES_TIME && !wasPending ? drawStart() : undefined,
+      from: number === CHOOSES_TIME ? drawStart() : undefined,
       received: [],
       committedBefore: [],
       owed: [],

@@ -1,4 +1,4 @@
-/** Today's machine opens the records of a replicated service that the machine of release 0.5.0 or 0.6.0 has written. */
+/** Today's machine opens the records of a replicated service that the machine of an earlier release has written. */
 
 import { describe, expect, it } from 'vitest';
 
@@ -227,5 +227,33 @@ describe('code that makes another state of the commands of release 0.5.0', () =>
     restart(cluster, [1], map);
 
     expect(cluster.ask({ read: 'count' })).toEqual(done(5));
+  });
+});
+
+const ofSharedKeys = await clustersOfRelease(8);
+
+describe.each([
+  ['field', keyed],
+  ['header', { command: ['a', 1], idempotencyKey: 'digest of k and its command', header: 'k' }],
+])('an idempotency key in the %s that release 0.7.0 has stored', (_, request) => {
+  const from = (user: string, key = request.idempotencyKey) =>
+    ({ ...request, idempotencyKey: key, caller: { user } }) as never;
+
+  it('still gives its retry the first answer', () => {
+    const cluster = ofSharedKeys(map);
+    cluster.ask(from('app'));
+
+    cluster.convert();
+
+    expect(cluster.ask(from('app'))).toEqual(done(1));
+  });
+
+  it('does not run again if its reply was dropped', () => {
+    const cluster = ofSharedKeys(map, { maxSessionBytes: 500 });
+    for (const key of 'abcdefg') cluster.ask(from('app', key));
+
+    cluster.convert();
+
+    expect(cluster.ask(from('app', 'a'))).toMatchObject({ code: 'limitReached', isOutcomeUnknown: true });
   });
 });

@@ -16,7 +16,6 @@ import type { ToBackgroundWriter } from '../../messages/to-background-writer.js'
 import type { PartitionState } from '../../partition/partition.js';
 import type { RaftWrite } from '../../raft/durability.js';
 import type { Outgoing } from '../../raft/turn.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { isStateLost } from '../damage.js';
 import { store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
@@ -185,7 +184,7 @@ export function writeGroup(
   const written = snapshot && {
     ...snapshot,
     superseded,
-    ...(view.comparison?.isCopy === true && isEnabled(turn, 'comparedStates') && { isCopy: true as const }),
+    ...(view.comparison?.isCopy === true && { isCopy: true as const }),
   };
   const underWay = own.receiving.find((receiving) => receiving.group === group)?.number;
   const { journal, changes } = recordWrite(records.journal, write, written, underWay);

@@ -18,7 +18,6 @@ import { repairMessage, type DigestNote } from '../../messages/repair.js';
 import type { LogEntry } from '../../operations/log-entry.js';
 import { META_GROUP } from '../../placement/roster.js';
 import { hasQuorum, isMember, membersOf, votersOf } from '../../raft/configuration.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { isStateUnusable } from '../damage.js';
 import { notify, sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
@@ -32,9 +31,8 @@ const PERIOD_ENTRIES = 4_096;
 const KEPT_MARKS = 4;
 
 /** Whether the replicas of the group compare their states. */
-export function isCompared(turn: Turn, { raft: { config } }: OpenGroup): boolean {
-  const isAlone = config.voters.length + config.outgoing.length + config.learners.length <= 1;
-  return !isAlone && isEnabled(turn, 'comparedStates');
+export function isCompared({ raft: { config } }: OpenGroup): boolean {
+  return config.voters.length + config.outgoing.length + config.learners.length > 1;
 }
 
 /** Takes a mark if the entry that was just applied begins a period, or is a leader's first one. */
@@ -62,7 +60,7 @@ export function stateReplaced(opened: OpenGroup): void {
 
 /** Sends the newest mark, and compares new marks. Called when the group has applied its entries. */
 export function compareStates(turn: Turn, opened: OpenGroup): void {
-  if (isStateUnusable(opened) || !isCompared(turn, opened)) return;
+  if (isStateUnusable(opened) || !isCompared(opened)) return;
   const { raft, partition } = opened;
   // The replicas of a quiescent group are all at one index, and no entry will follow.
   if (raft.rest.asleep && partition.applied > (opened.comparison?.own.at(-1)?.index ?? 0)) takeMark(opened);
@@ -92,7 +90,7 @@ function tell(turn: Turn, opened: OpenGroup, to: NodeId, { index, digest }: Mark
 
 export function digestNoted(turn: Turn, opened: OpenGroup, from: NodeId, note: DigestNote): void {
   const { config } = opened.raft;
-  if (isStateUnusable(opened) || !isCompared(turn, opened) || !isMember(config, from)) return;
+  if (isStateUnusable(opened) || !isCompared(opened) || !isMember(config, from)) return;
   const { index, digest, isCopy } = note;
   const { own, peers } = opened.comparison ?? NO_COMPARISON;
   const others = peers.filter(({ peer }) => peer !== from && isMember(config, peer));

@@ -7,7 +7,6 @@
 import { dropEarliest } from '../../collections/deadlines.js';
 import { radixDelete, radixForEach, radixGet } from '../../collections/radix-array.js';
 import { isSpaceLow } from '../../machine/low-disk.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { unreachable } from '../../machine/assert.js';
 import { groupId, NO_NODE, type GroupId, type NodeId, type WriteNumber } from '../../machine/units.js';
 import type { Forward, SnapshotAnswer, SnapshotChunk, SpokenMessage } from '../../messages/node-message.js';
@@ -348,6 +347,5 @@ function spaceReported(turn: Turn, own: Consensus, space: Parameters<typeof isSp
   const wasLow = own.isDiskLow === true;
   const isLow = isSpaceLow(space, turn.options.minFreeDiskBytes, wasLow);
   own.isDiskLow = isLow ? true : undefined;
-  if ((isLow || wasLow) && isEnabled(turn, 'fullDisks'))
-    send(turn, { to: 'membership', type: 'DiskReported', isFull: isLow });
+  if (isLow || wasLow) send(turn, { to: 'membership', type: 'DiskReported', isFull: isLow });
 }

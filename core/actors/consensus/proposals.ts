@@ -13,7 +13,7 @@ import { present } from '../../machine/assert.js';
 import { NOTHING } from '../../machine/refusals.js';
 import type { GroupId, LogIndex } from '../../machine/units.js';
 import { META_GROUP } from '../../placement/roster.js';
-import { beganAtFirstVersion, isEnabled } from '../../versions/cluster-version.js';
+import { beganAtFirstVersion } from '../../versions/cluster-version.js';
 import { sameAddress, type Execution, type ReplyAddress } from '../../messages/execution.js';
 import type { ForwardResult, TryAgain } from '../../messages/node-message.js';
 import {
@@ -140,8 +140,7 @@ export function proposeOperation(
   const ticked = tick === undefined ? command : { ...command, tick };
   const timed: Command = startsLeases(operation) ? { ...ticked, startsLeases: true } : ticked;
   const dated: Command = isUndated(turn, operation, plain.stampedAt) ? { ...timed, isUndated: true } : timed;
-  const leavesPlaceholder = mayReplace(operation) && isEnabled(turn, 'placeholders');
-  const ruled: Command = leavesPlaceholder ? { ...dated, leavesPlaceholder } : dated;
+  const ruled: Command = mayReplace(operation) ? { ...dated, leavesPlaceholder: true } : dated;
   const proposal = propose(opened.raftTurn, payloadOf(turn, opened, ruled, mayExtend(operation)));
   if (proposal.type === 'Refused') {
     const { why } = proposal;
@@ -179,18 +178,15 @@ export function proposeTick(turn: Turn, opened: OpenGroup): void {
 
 function payloadOf(turn: Turn, opened: OpenGroup, given: Command, extend: boolean): Uint8Array {
   const { state } = turn.published.membership;
-  const command = withBlockSize(turn, opened, withToldExpiries(turn, given));
+  const command = withBlockSize(turn, opened, withToldExpiries(given));
   const isUpgraded = beganAtFirstVersion(state);
-  const stamps = isEnabled(turn, 'validatedExpiry');
-  const marked = extend
-    ? withFields(command, stamps ? { keepsExpiry: true, stampsExtension: true } : { keepsExpiry: true })
-    : command;
+  const marked = extend ? withFields(command, { keepsExpiry: true, stampsExtension: true }) : command;
   return encodeCommand(isUpgraded ? { ...marked, isUpgraded } : marked);
 }
 
-function withToldExpiries(turn: Turn, command: Command): Command {
+function withToldExpiries(command: Command): Command {
   const endsKey = command.lapsed?.some(({ space }) => space === 'key') === true;
-  return endsKey && isEnabled(turn, 'toldExpiries') ? { ...command, tellsExpiries: true } : command;
+  return endsKey ? { ...command, tellsExpiries: true } : command;
 }
 
 /** Adds the option `versionsPerBlock` to each command until the partition's replicated state has that value. */

@@ -12,7 +12,6 @@ import type { SessionCall } from '../../transactions/session-state.js';
 import { problemWithCall } from '../../transactions/validate-call.js';
 import { takeDue } from '../alarms.js';
 import { finishAll, FINISHING_ALARM } from '../finishing.js';
-import { whyConditionsMustWait } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { isMemberHere, rosterOf } from '../views.js';
 import { refuse } from './answers.js';
@@ -64,9 +63,7 @@ function requested(turn: Turn, own: Coordinator, token: number, call: StartTrans
   }
   if (call.type === 'StartTransaction') return start(turn, own, { token, call });
   const place: CallerPlace = { type: 'Client', token };
-  const problem =
-    problemWithCall(call) ??
-    (call.type === 'OperateInTransaction' ? whyConditionsMustWait(turn, call.operation) : undefined);
+  const problem = problemWithCall(call);
   if (problem !== undefined) return refuse(turn, place, SessionCode.invalidInput, problem);
   const { node } = call.handle.id;
   if (node === turn.options.node) return called(turn, own, place, call);

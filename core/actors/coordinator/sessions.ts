@@ -36,7 +36,6 @@ import { answerOf } from '../../transactions/verdict.js';
 import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
 import { FINISHING_ALARM, finishLater, withUnfinished } from '../finishing.js';
 import { withHolding } from '../holdings.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { isLastRelease } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { basisOf, groupView, hasRecentIndex, isHosted, mapOf } from '../views.js';
@@ -134,8 +133,6 @@ export function step(
     partitions: turn.options.partitions,
     map: mapVersion(map) === 0 ? undefined : map,
     oneRoundCommits: turn.options.oneRoundCommits === 1 && turn.now.monotonic >= (own.contendedUntil ?? 0),
-    validatesExpiry: isEnabled(turn, 'validatedExpiry'),
-    observesBuckets: isEnabled(turn, 'bucketObservations'),
     limits: turn.limits,
     longestWaitMs: longestWaitMs(turn),
     maxMutations: turn.options.maxTransactionMutations,

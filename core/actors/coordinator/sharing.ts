@@ -8,7 +8,6 @@ import { NO_NODE, type GroupId, type MonotonicMs } from '../../machine/units.js'
 import { MAX_MEMBERS } from '../../operations/members.js';
 import { bytesOfParts } from '../../transactions/commit-requests.js';
 import type { Ready } from '../../transactions/one-round/state.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { takeWaiting } from '../gathering.js';
 import { joinsWrites } from '../joinable.js';
 import type { Turn } from '../turn.js';
@@ -35,7 +34,7 @@ export function commitReady(
 
 /** A large transaction would delay the other members. One that waits for an election would keep the next commit waiting. */
 function gainsFromSharing(turn: Turn, ready: Ready): boolean {
-  if (!joinsWrites(turn) || !isEnabled(turn, 'sharedCommits')) return false;
+  if (!joinsWrites(turn)) return false;
   for (const { participant } of ready.parts) if (leaderOf(turn, participant.group) === NO_NODE) return false;
   return bytesOfParts(ready.parts) <= turn.limits.joinableWriteBytes;
 }

@@ -15,7 +15,6 @@ import { parseEntityKey } from '../../operations/entity-command.js';
 import { describeOperation, refusal } from '../../operations/operation.js';
 import { revisionFloorOf } from '../../partition/dead/removed.js';
 import type { RetryRecord } from '../../partition/retry-table.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { encodeEntityRecord } from '../../wire/records/entity-record.js';
 import { divideRecord } from '../../wire/records/entity-rows.js';
 import { executed, overloaded } from '../answer.js';
@@ -120,7 +119,7 @@ function propose(
   const { stored, rows, layout } = divideRecord(place.key, before, record, changes);
   const floor = revisionFloorOf(groupView(turn, place.group).partition, before.revision);
   const follows = floor > before.revision && before.exists ? before.revision : undefined;
-  const createdAfter = creationOf(turn, before, floor);
+  const createdAfter = creationOf(before, floor);
   const head: Head = {
     record,
     layout,
@@ -199,9 +198,9 @@ function withDigestOf({ sentDigest }: Call, record: EntityRecord): EntityRecord 
 }
 
 /** The `createdAfter` of the record that follows `head`. @param floor the revision before that record's own. */
-function creationOf(turn: Turn, head: Head, floor: number): number | undefined {
+function creationOf(head: Head, floor: number): number | undefined {
   if (head.exists && !isDestroyed(head.record)) return head.createdAfter;
-  return floor >= 0 && isEnabled(turn, 'entityStarts') ? floor : undefined;
+  return floor >= 0 ? floor : undefined;
 }
 
 /** The record with its place among the revisions of its key. */

@@ -28,7 +28,6 @@ import {
 import { wallMs, type GroupId } from '../../machine/units.js';
 import { KeyValueCode, type RequestId } from '../../operations/command.js';
 import { describeEntityKey, parseEntityKey, plainEnvelope } from '../../operations/entity-command.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { lacksExpiry, withExpiry } from '../../workflows/expiry.js';
 import { codeOfWorkflow } from '../../workflows/workflow.js';
@@ -356,7 +355,6 @@ function inputOf(
     wallMs: turn.now.wall,
     clockMs,
     ids,
-    isBeforeShapes: !isEnabled(turn, 'entityShapes'),
     limits: turn.limits,
     types,
     onThrown,

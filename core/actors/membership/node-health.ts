@@ -6,7 +6,6 @@ import type { Probe } from '../../health/state.js';
 import { reliefOf } from '../../health/verdict.js';
 import type { GroupId, NodeId } from '../../machine/units.js';
 import { memberOf } from '../../placement/roster.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { clockReading } from '../clocks.js';
 import { hasEphemeral } from '../group-contents.js';
 import { rosterOfGroup } from '../group-rosters.js';
@@ -38,7 +37,7 @@ export function probeIfDue(turn: Turn, own: MembershipActor): void {
         isBusy: isBusy(turn, own),
       });
   own.state = { ...own.state, health };
-  const clock = isEnabled(turn, 'keyDates') ? clockReading(turn) : undefined;
+  const clock = clockReading(turn);
   for (const { to, probe } of probes)
     sendAtOnce(turn, to, { type: 'HealthProbe', probe, ...(clock && { clock }) });
   if ((health?.isAvoided ?? false) !== (known?.isAvoided ?? false)) willToLeadChanged(turn, own);

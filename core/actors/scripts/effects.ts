@@ -4,7 +4,6 @@
  */
 
 import { unreachable } from '../../machine/assert.js';
-import { monotonicMs } from '../../machine/units.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import type { CallSite } from '../../messages/call-site.js';
 import type {
@@ -36,7 +35,7 @@ import {
 } from '../../transactions/script-operations.js';
 import { DEFAULT_ADMISSION_WAIT_MS } from '../../transactions/start.js';
 import { enter, moveUp } from '../admission.js';
-import { newNumber, setAlarm } from '../alarms.js';
+import { newNumber } from '../alarms.js';
 import { send, type Turn } from '../turn.js';
 import { queueScan, takeScans, whyRowsDoNotFit } from './memory.js';
 import {
@@ -50,7 +49,6 @@ import {
   type Wait,
 } from './state.js';
 import { mapOf } from '../views.js';
-import { longestWaitMs } from '../waiters.js';
 
 type PointRead = GetOperation | ExistsOperation;
 
@@ -182,7 +180,7 @@ export function sessionBegun(turn: Turn, own: Scripts, site: CallSite, handle: T
   lockNext(turn, own, site, locks);
 }
 
-export function lockNext(
+function lockNext(
   turn: Turn,
   own: Scripts,
   site: CallSite,
@@ -198,23 +196,14 @@ function lockWaitMs({ options }: Turn, effect: BeginEffect): number {
   return Math.min(options.scriptLockWaitMs, effect.options.timeoutMs);
 }
 
-/** The pause between a script's requests for a lock while an upgrade is pending. A leader of the previous release answers at once. */
-const LOCK_PAUSE_MS = 5;
-
 /** Lets a script wait at the leader for a lock that is taken. Returns false if it has waited enough. */
 function waitForLock(turn: Turn, own: Scripts, site: CallSite, run: ScriptRun): boolean {
   const { effect, lockingSince, locks } = run.waits[site.place] as Wait;
   if (effect.type !== 'Begin' || lockingSince === undefined || locks === undefined) return false;
   const leftMs = Math.ceil(lockingSince + lockWaitMs(turn, effect) - turn.now.monotonic);
   if (leftMs <= 0) return false;
-  if (longestWaitMs(turn) > 0) {
-    saveRun(own, site.run, { ...run, isContended: true });
-    lockNext(turn, own, site, locks, leftMs);
-  } else {
-    const continueAt = monotonicMs(turn.now.monotonic + LOCK_PAUSE_MS);
-    saveRun(own, site.run, { ...run, continueAt });
-    setAlarm(own, site.run, continueAt);
-  }
+  saveRun(own, site.run, { ...run, isContended: true });
+  lockNext(turn, own, site, locks, leftMs);
   return true;
 }
 

@@ -39,7 +39,6 @@ import {
 } from '../../operations/sequence-command.js';
 import type { SequenceEntry } from '../../partition/sequence-entry.js';
 import { keptAllocation } from '../../partition/allocation-rows.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import { answer, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
@@ -117,7 +116,7 @@ function reserve(turn: Turn, own: Sequences, { execution, operation, confirmed }
   const blocks = blocksOf(own, name);
   const entry = mapGet(own.group.partition.sequences, name);
   const isReplay = entry !== undefined && idempotencyKey !== undefined && isKnown(own, entry, idempotencyKey);
-  const kept = idempotencyKey !== undefined && isEnabled(turn, 'allocationRows') ? KEEPS_ROW : undefined;
+  const kept = idempotencyKey === undefined ? undefined : KEEPS_ROW;
   const taken = blocks.held === undefined || isReplay ? undefined : takeFromBlock(blocks.held, count);
   const planned =
     entry === undefined ? undefined : planReservation(entry.record, count, turn.options.sequenceBlockSize);

@@ -16,7 +16,6 @@ import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
 import type { DirectCall } from '../../messages/admin.js';
 import type { ToThreads } from '../../messages/to-threads.js';
 import { refusalOf } from '../../operations/operation.js';
-import { whyConditionsMustWait } from '../../actors/previous-release.js';
 import { problemWithId, problemWithRequest } from '../../operations/validate.js';
 import type { DirectRequest } from './state.js';
 import type { OpenThreads } from './turn.js';
@@ -55,7 +54,6 @@ export function directRequested(
     request.mark === undefined &&
     whyFull(turn, 'gateway', state.directCount) === undefined &&
     problemWithRequest(operation, request.isInternal) === undefined &&
-    whyConditionsMustWait(turn, operation) === undefined &&
     (request.requestId === undefined || problemWithId(request.requestId) === undefined);
   if (!mayTry) {
     const continued = tokenOnMain(state.own, token);

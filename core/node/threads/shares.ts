@@ -6,7 +6,6 @@ import { clockRules } from '../../actors/clocks.js';
 import { partitionCount } from '../../actors/lease-room.js';
 import type { MemoryLimits, Shared } from '../../actors/turn.js';
 import { monotonicMs } from '../../machine/units.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import type { NodeState } from '../state.js';
 import type { NodeTurn } from '../turn.js';
 import type { Usage } from './state.js';
@@ -89,7 +88,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
   const shared: Shared = {
     member: options.node,
     time,
-    ...(isEnabled(turn, 'keyDates') && { voters: clockRules(turn).voters }),
+    voters: clockRules(turn).voters,
     isDiskLow,
     reluctant,
     upgrade,

@@ -16,10 +16,7 @@ import { suspendedMs } from './suspension.js';
 export interface Grant {
   readonly target: LockTarget;
   readonly fencingToken: number;
-  /** Undefined while the cluster's upgrade is pending. */
-  readonly claim: number | undefined;
-  /** Whether the caller chose the owner. Other clients may then use it too. */
-  readonly isNamed: boolean;
+  readonly claim: number;
   /** The leases of its handles. */
   readonly leases: Set<Lease>;
   /** The number of the last extension. */
@@ -56,22 +53,15 @@ export interface Wish {
 }
 
 /** Asks for the lock. */
-export async function askForGrant(
-  send: Send,
-  target: LockTarget,
-  wish: Wish,
-  isNamed: boolean,
-): Promise<Grant | Busy> {
+export async function askForGrant(send: Send, target: LockTarget, wish: Wish): Promise<Grant | Busy> {
   const { expiresMs, claim } = wish;
   const suspendedBefore = suspendedMs();
   const { answer, startedAt } = await send({ type: 'AcquireLock', ...target, ...wish });
-  // Without a claim, a repeated answer does not say what was granted, and no answer of release 0.7.0 does. A named owner may
-  // then have held the lock, and got no new lease.
-  const { code, fencingToken, grantedMs = isNamed ? -Infinity : expiresMs, isClaimed } = answer;
+  const { code, fencingToken, grantedMs = expiresMs } = answer;
   // Without a new lease, the lock belongs to another holder with the same name, who can release it at any time.
   if (code === LockCode.busy || grantedMs === 0) return { isBusy: true, reason: answer.reason };
   const endsAt = startedAt + suspendedBefore + grantedMs;
-  return { target, fencingToken, claim: isClaimed && claim, isNamed, leases: new Set(), serial: 0, endsAt };
+  return { target, fencingToken, claim, leases: new Set(), serial: 0, endsAt };
 }
 
 /**
@@ -98,12 +88,10 @@ export async function renewGrant(
   const kept = [...leases].filter((lease) => !replaced.includes(lease));
   const expiresMs = kept.reduce((longest, lease) => Math.max(longest, Math.ceil(lease.leftMs())), askedMs);
   grant.serial += 1;
-  const claimed = claim === undefined ? {} : { claim, serial: grant.serial };
   const suspendedBefore = suspendedMs();
-  const settled = await send({ type: 'ExtendLock', ...target, expiresMs, ...claimed });
-  const { code, fencingToken, grantedMs = expiresMs } = settled.answer;
-  // A recovery of the cluster changes the token of a held lock, so only a grant without a claim is known by its token.
-  if (code !== LockCode.extended || (claim === undefined && fencingToken !== grant.fencingToken)) {
+  const settled = await send({ type: 'ExtendLock', ...target, expiresMs, claim, serial: grant.serial });
+  const { code, grantedMs = expiresMs } = settled.answer;
+  if (code !== LockCode.extended) {
     const error = notExtended(target, settled);
     loseGrant(grant, error);
     throw error;
@@ -115,11 +103,9 @@ export async function renewGrant(
 
 /** Releases a grant that has no handles left. Returns false if it was no longer held. */
 export async function releaseGrant(send: Send, grant: Grant): Promise<boolean> {
-  const { target, claim, isNamed, endsAt } = grant;
+  const { target, claim } = grant;
   grant.endsAt = -Infinity;
-  // Without a claim, the release could free a later grant of the same owner.
-  if (claim === undefined && isNamed && endsAt <= leaseClock()) return false;
-  const { answer } = await send({ type: 'ReleaseLock', ...target, ...(claim !== undefined && { claim }) });
+  const { answer } = await send({ type: 'ReleaseLock', ...target, claim });
   return answer.code === LockCode.unlocked;
 }
 

@@ -30,7 +30,7 @@ export async function* waitsOf(options: WaitOptions): AsyncGenerator<number | un
   for (let since = performance.now(); since < until; since = performance.now()) {
     const askedMs = Math.ceil(Math.min(until - since, MAX_WAIT_MS, timeoutMs / 2));
     yield askedMs;
-    // A node answers at once if it has no room for a waiter, or while its upgrade is pending.
+    // A node answers at once if it has no room for a waiter.
     const now = performance.now();
     if (now - since >= askedMs / 2) continue;
     const pauseMs = Math.max(MIN_RETRY_MS, retryMs - JITTER_MS + 2 * JITTER_MS * Math.random());

@@ -126,7 +126,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
         if (grant === undefined) {
           if (tries > 0) waiter.claim = randomNumber();
           const wish = { expiresMs: askedMs, claim: waiter.claim, ...(waitMs !== undefined && { waitMs }) };
-          const given = await askForGrant(send, target, wish, options.owner !== undefined);
+          const given = await askForGrant(send, target, wish);
           if ('isBusy' in given) return refusedLock(target.resource, given.reason);
           grant = given;
           ({ endsAt } = grant);
@@ -189,7 +189,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
           return grant.fencingToken;
         } catch (error) {
           // The owner may hold the lock through another client by now.
-          if (!isLost(error) || grant.claim === undefined) throw error;
+          if (!isLost(error)) throw error;
         }
       }
       const settled = await send(ask);

@@ -6,7 +6,7 @@
  */
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
-import { isWavetankError, WavetankError } from '../../service/client/error.js';
+import { WavetankError } from '../../service/client/error.js';
 import { addPage, applyFrame, emptyCopy, isWhole, type Copy } from './mirror-copy.js';
 import type { ClientPort, MirrorPageRequest } from './port.js';
 import { unexpectedAnswer } from './request.js';
@@ -107,22 +107,11 @@ export async function feedCopy(feed: MirrorFeed, firstNode: number, signal: Abor
   if (failure !== undefined) throw failure;
 }
 
-async function readPage(
-  { port, operation, pageTimeoutMs }: MirrorFeed,
-  ask: MirrorPageRequest,
-  signal: AbortSignal,
-) {
-  try {
-    const settled = await persist(port, ask, { timeoutMs: pageTimeoutMs, signal });
-    const { code, items, cursor, at } = settled.answer;
-    if (code !== KeyValueCode.got) throw unexpectedAnswer(ask, settled);
-    return { items, cursor, at };
-  } catch (error) {
-    // The watch has accepted the prefix, so the cause is the node. A node of 0.7.0 does not know the route.
-    if (!isWavetankError(error) || error.code !== 'invalidInput') throw error;
-    const reason = `${error.reason}. For a mirror, upgrade all nodes to 0.8.0, and finalize the upgrade`;
-    throw new WavetankError({ operation, code: 'invalidInput', reason, cause: error });
-  }
+async function readPage({ port, pageTimeoutMs }: MirrorFeed, ask: MirrorPageRequest, signal: AbortSignal) {
+  const settled = await persist(port, ask, { timeoutMs: pageTimeoutMs, signal });
+  const { code, items, cursor, at } = settled.answer;
+  if (code !== KeyValueCode.got) throw unexpectedAnswer(ask, settled);
+  return { items, cursor, at };
 }
 
 function tooLarge({ operation, maxBytes }: MirrorFeed): WavetankError {

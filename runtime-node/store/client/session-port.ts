@@ -48,7 +48,7 @@ export interface SessionPortOptions {
   readonly onAborted: () => void;
 }
 
-/** The least time of a wait. It grows while nodes answer at once: they have no room for a waiter, or their upgrade is pending. */
+/** The least time of a wait. It grows while nodes answer at once: they have no room for a waiter. */
 const FIRST_PAUSE_MS = 1;
 const LONGEST_PAUSE_MS = 50;
 

@@ -143,10 +143,7 @@ function answerTo(
     case 'Range':
       return rangePage(scan, ask);
     case 'MirrorPage':
-      return mirrorPage(
-        { ask: scan, map: mapOf(node), tellsExpiries: node.watches?.tellsExpiries() ?? true },
-        ask,
-      );
+      return mirrorPage({ ask: scan, map: mapOf(node) }, ask);
     case 'Begin':
     case 'InSession':
     case 'LockInTransaction':

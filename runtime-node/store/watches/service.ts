@@ -10,7 +10,6 @@ import type { NodeOptions } from '../../../core/settings/options.js';
 import { groupId, wallMs } from '../../../core/machine/units.js';
 import type { NodeMachine } from '../../../core/node/host.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
-import { hasFeature } from '../../../core/versions/cluster-version.js';
 import {
   askForProgress,
   closeWatch,
@@ -55,8 +54,6 @@ export interface WatchService {
   around(machine: NodeMachine): NodeMachine;
   open(request: WatchRequest, reader: WatchReader): OpenWatch | WatchRefused;
   holds(request: HistoryHoldRequest): Promise<HistoryHoldAnswer>;
-  /** False while an upgrade is pending. */
-  tellsExpiries(): boolean;
   /** Removes a key's values, up to this revision, from the changes that are kept for resuming watches. */
   erase(key: string, lastRevision: number): void;
   metrics(): string;
@@ -238,7 +235,6 @@ export function createWatchService(
     }),
     open,
     holds: createHoldKeeper(node, (group) => partitionIn(feed as Feed, group), options, settings),
-    tellsExpiries: () => feed === undefined || hasFeature(feed.state.membership, 'toldExpiries'),
     erase(key, lastRevision) {
       for (const { history } of feed === undefined ? [] : sourcesOf(feed))
         eraseValues(history, key, lastRevision);

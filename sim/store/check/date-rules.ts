@@ -12,7 +12,6 @@ import { namedIn, type LogEntry } from '../../../core/operations/log-entry.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { rosterVoters } from '../../../core/placement/roster.js';
 import { NODE_TUNING } from '../../../core/settings/tuning.js';
-import { hasFeature } from '../../../core/versions/cluster-version.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { later, type KeyFact } from './reference/keys.js';
 
@@ -90,11 +89,10 @@ export function createDateRules(
       const atMs = trueMs() - agoMs + ROUNDING_MS;
       if (isUndated === true || atMs + aheadMs() < expires.wall + maxClockErrorMs) return false;
       ended.add(key);
-      // Before an upgrade is finalized, nothing marks a date that is too early.
       return atMs + earlyMs() >= (trueEnds.get(nameOf(key, expires)) ?? -Infinity);
     },
     overdueBefore() {
-      if (last === undefined || !hasFeature(last.state.membership, 'keyDates')) return -Infinity;
+      if (last === undefined) return -Infinity;
       const { node, now, state } = last;
       const { reports, wrongSince, estimateMs } = state.time;
       const usedMs = wrongSince === undefined ? now.wall : now.monotonic + estimateMs;

@@ -38,8 +38,6 @@ export interface EndRules {
 }
 
 export interface NodeFacts {
-  /** Whether it has the feature `validatedExpiry`. */
-  readonly validates: boolean;
   /** A key must have ended by its date if its `expires` is before this wall time (`date-rules.ts`). */
   readonly overdueBefore?: number | undefined;
 }
@@ -71,8 +69,6 @@ interface Leadership {
 interface Proposal {
   readonly atMs: number;
   readonly payload: Uint8Array | undefined;
-  /** False while an upgrade is pending: a new leader then proposes commits before it knows of expiries. */
-  readonly validates: boolean;
   readonly overdueBefore: number | undefined;
 }
 
@@ -137,8 +133,9 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
         index <= partition.applied;
         index += 1
       ) {
-        const { atMs = 0, payload, validates, overdueBefore } = proposed[index - start] ?? {};
-        if (validates !== true) continue;
+        const proposal = proposed[index - start];
+        if (proposal === undefined) continue;
+        const { atMs, payload, overdueBefore } = proposal;
         const use = {
           node: raft.self,
           atMs,
@@ -155,7 +152,7 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
             });
       }
     },
-    noted(before, { raft, partition, keyValues, locks }, nowMs, { validates, overdueBefore }) {
+    noted(before, { raft, partition, keyValues, locks }, nowMs, { overdueBefore }) {
       const mine = ofNode(raft.self);
       if (raft.role !== 'leader') {
         if (before?.raft.role === 'leader') mine.delete(raft.group);
@@ -178,7 +175,6 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
         proposed.push({
           atMs: nowMs,
           payload: radixGet(raft.log.entries, index)?.payload,
-          validates,
           overdueBefore,
         });
       leadership.overdueBefore = overdueBefore;

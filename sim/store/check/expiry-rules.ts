@@ -19,7 +19,7 @@ export interface ExpiryRules {
   /** Records that all entries which the reference model has executed are committed by now. */
   executed(reference: Reference): void;
   /** Checks the entries that a group's leader has proposed in a turn. */
-  checkProposed(reference: Reference, before: Raft | undefined, after: Raft, hasDates?: boolean): void;
+  checkProposed(reference: Reference, before: Raft | undefined, after: Raft): void;
 }
 
 /** Clocks that are slowed down or sped up lose fractions of a millisecond. */
@@ -51,7 +51,7 @@ export function createExpiryRules(
         );
       }
     },
-    checkProposed(reference, before, after, hasDates = false) {
+    checkProposed(reference, before, after) {
       if (after.role !== 'leader' || before?.log === after.log) return;
       const first = (before?.log.lastIndex ?? after.log.baseIndex) + 1;
       for (let index = first; index <= after.log.lastIndex; index += 1) {
@@ -59,7 +59,7 @@ export function createExpiryRules(
         // Entries of other leaders were checked when those proposed them.
         if (entry === undefined || entry.payload.length === 0 || entry.term !== after.term) continue;
         const decoded = decodeEntry(entry.payload);
-        if (decoded.ok && hasDates) dates?.proposed(decoded.value);
+        if (decoded.ok) dates?.proposed(decoded.value);
         if (decoded.ok && decoded.value.isUndated) reach('time to live given without a date');
         for (const expiry of (decoded.ok ? decoded.value.lapsed : undefined) ?? []) {
           const { space, name, armedAt, agoMs = 0 } = expiry;
@@ -76,7 +76,7 @@ export function createExpiryRules(
           // the maximum drift.
           const agoUs = (agoMs * 100_000) / (100 + driftPercent);
           const livedUs = nowUs() - agoUs - (timesOf(after.group)[armedAt] ?? nowUs());
-          const dated = space === 'key' && hasDates ? factArmedAt(reference, name, armedAt) : undefined;
+          const dated = space === 'key' ? factArmedAt(reference, name, armedAt) : undefined;
           const isByDate = dated !== undefined && dates?.hasPassed(name, dated, agoUs / 1_000) === true;
           if (isByDate) reach('key ended after its date');
           if (!trustsClocks || isByDate || livedUs >= expiresMs * 1_000 - ROUNDING_US) continue;

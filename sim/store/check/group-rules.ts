@@ -14,7 +14,6 @@ import type { Operation } from '../../../core/operations/command.js';
 import { nameIn } from '../../../core/operations/operation-table.js';
 import { groupOfOperation } from '../../../core/operations/operation.js';
 import { META_GROUP, ROSTER_KEY } from '../../../core/placement/roster.js';
-import { hasFeature } from '../../../core/versions/cluster-version.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { PropertyBroken } from '../../world/state.js';
 import type { KeyPages } from './key-pages.js';
@@ -86,7 +85,6 @@ export function checkGroups(
     keeping.check(known, group);
     if (known?.partition !== group.partition) clocks?.checkPartition(group.raft.self, id, group.partition);
     ends.noted(known, group, nowMs, {
-      validates: hasFeature(after.membership, 'validatedExpiry'),
       // A worker thread hears of the clocks late.
       overdueBefore:
         thread === undefined && group.raft.role === 'leader'
@@ -95,7 +93,7 @@ export function checkGroups(
     });
     ends.checkCommits(reference, known, group);
     expiries.executed(reference);
-    expiries.checkProposed(reference, known?.raft, group.raft, hasFeature(after.membership, 'keyDates'));
+    expiries.checkProposed(reference, known?.raft, group.raft);
     checkPartition(reference, isCopy ? undefined : known, group, retryWindow, pages);
   }
 }

@@ -50,27 +50,18 @@ interface Committed {
   readonly kind: ChangeKind;
   readonly fact: KeyFact;
   readonly at: Timestamp;
-  /**
-   * Whether this change or an earlier one extended the key's time to live before cluster version 9. Such an extension has no
-   * time in the model, and the change's timestamp may be later than `at`.
-   */
-  readonly wasExtended: boolean;
   readonly mayBeErased: boolean;
   /** Undefined outside a transaction. */
   readonly writer: Writer | undefined;
 }
 
-/**
- * @param wasPending whether the cluster began at an earlier version, whose entries tell no expiries.
- * @throws PropertyBroken
- */
+/** @throws PropertyBroken */
 export function checkWatches(
   histories: readonly WatchHistory[],
   references: readonly (Reference | undefined)[],
-  wasPending: boolean,
 ): void {
   const partitions = references.slice(1).filter((reference) => reference !== undefined);
-  const logs = partitions.map((reference) => committedIn(reference, wasPending));
+  const logs = partitions.map((reference) => committedIn(reference));
   for (const history of histories) {
     const isWanted = ({ key, kind }: Committed): boolean =>
       isWatched(history.scope, key) && (kind !== 'expired' || history.knowsIndexes);
@@ -100,7 +91,9 @@ function checkKeys(history: WatchHistory, committed: readonly Committed[], hasRe
   }
   const { from, committedBefore } = history;
   const isOwed = (change: Committed): boolean =>
-    from === undefined ? change.index > (committedBefore[change.partition] ?? 0) : !isBy(change, from);
+    from === undefined
+      ? change.index > (committedBefore[change.partition] ?? 0)
+      : compareTimestamps(change.at, from) > 0;
   const missing = new Set(committed.filter(isOwed));
   const seen = new Set<Committed>();
   const newest = new Map<string, Committed>();
@@ -115,7 +108,7 @@ function checkKeys(history: WatchHistory, committed: readonly Committed[], hasRe
   for (const { frame } of history.received) {
     if (frame.type === 'Lagged') {
       for (const change of missing)
-        if (isBy(change, frame.watermark))
+        if (compareTimestamps(change.at, frame.watermark) <= 0)
           broken('watermarks hold', change, 'had not come when the watch lagged behind it');
     }
     if (frame.type !== 'Change') continue;
@@ -221,26 +214,21 @@ function checkPartition(
       if (start === undefined) watermark = undefined;
       if (watermark !== undefined || start === undefined) continue;
       watermark = start.timestamp;
-      // Skip the changes from before the start of the stream. The model lacks the timestamps of some changes (see `wasExtended`),
-      // but a change is older than any range move that follows it in the log.
+      // Skip the changes from before the start of the stream. A change is older than any range move that follows it in the log.
       const handover = moves.findLast(({ at: time }) => compareTimestamps(time, start.timestamp) <= 0);
       const passed = Math.max(start.index, handover?.index ?? 0);
-      next = committed.findLastIndex((change) => change.index <= passed || isBy(change, start.timestamp)) + 1;
+      next =
+        committed.findLastIndex(
+          (change) => change.index <= passed || compareTimestamps(change.at, start.timestamp) <= 0,
+        ) + 1;
     }
   }
   hasAllThrough(history.owed.find((owed) => owed.partition === partition)?.index ?? 0);
 }
 
-/**
- * Whether the change certainly happened at or before `time`. See `wasExtended`.
- */
-function isBy({ at, wasExtended }: Committed, time: Timestamp): boolean {
-  return !wasExtended && compareTimestamps(at, time) <= 0;
-}
-
 function isFaithful(
   change: KeyChange,
-  { kind, fact, at, wasExtended, mayBeErased, writer }: Committed,
+  { kind, fact, at, mayBeErased, writer }: Committed,
   keysOnly: boolean,
 ): boolean {
   const order = compareTimestamps(change.commitTimestamp, at);
@@ -252,33 +240,32 @@ function isFaithful(
     compareTimestamps(change.expires, fact.expires) === 0 &&
     compareTimestamps(change.transactionId, writer?.id ?? ZERO_TIMESTAMP) === 0 &&
     change.origin === (writer?.origin ?? null) &&
-    (wasExtended ? order >= 0 : order === 0)
+    order === 0
   );
 }
 
 /** The committed changes of a partition, in log order. */
-function committedIn(reference: Reference, wasPending: boolean): readonly Committed[] {
-  const { group: partition, keys, moves, cluster, untold } = reference;
+function committedIn(reference: Reference): readonly Committed[] {
+  const { group: partition, keys, moves, cluster } = reference;
   const committed: Committed[] = [];
   for (const [key, moments] of keys) {
     if (key.startsWith(RESERVED_KEY_PREFIX)) continue;
     let before: KeyFact | undefined;
-    let wasExtended = false;
     for (const { index, state: fact } of moments) {
       const arrival = moves.findLast((one) => one.type === 'arrived' && one.index <= index);
       const place = { partition, move: arrival?.move ?? 0, key, index, fact };
       const add = (kind: ChangeKind, at: Timestamp): void => {
         const writer = kind === 'expired' ? undefined : writerAt(reference, key, index);
-        committed.push({ ...place, kind, at, wasExtended, mayBeErased: cluster.erased.has(key), writer });
+        committed.push({ ...place, kind, at, mayBeErased: cluster.erased.has(key), writer });
       };
-      // For a key that has just moved here, assume that its expiry may have been extended in its previous partition.
-      if (arrival?.index === index) wasExtended ||= wasPending && fact.expiresMs > 0;
-      else if (fact.revision !== before?.revision) add(fact.deleted ? 'deleted' : 'set', fact.lastModified);
+      if (arrival?.index === index) {
+        before = fact;
+        continue;
+      }
+      if (fact.revision !== before?.revision) add(fact.deleted ? 'deleted' : 'set', fact.lastModified);
       else if (isArmedBy(fact, index)) {
-        wasExtended ||= wasPending;
         add('extended', fact.extendedAt ?? fact.lastModified);
-      } else if (fact.lapsedAt.node !== 0 && before.lapsedAt.node === 0 && !(wasPending && untold.has(index)))
-        add('expired', fact.lapsedAt);
+      } else if (fact.lapsedAt.node !== 0 && before.lapsedAt.node === 0) add('expired', fact.lapsedAt);
       before = fact;
     }
   }

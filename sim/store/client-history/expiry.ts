@@ -22,8 +22,6 @@ import {
 export interface LeasePromises {
   /** Whether all clocks stay within the configured drift. Otherwise a lease may end early. */
   readonly keepsToDrift: boolean;
-  /** False before cluster version 8, where a transaction's times to live begin when it is settled. */
-  readonly countsFromPrepare: boolean;
   /**
    * The keys that may have ended by their date, and how early the errors of a majority of the clocks allow that. If absent, the clocks
    * are right, and any key may have ended so that has lived long enough.
@@ -49,7 +47,7 @@ export function outlasting(timeToLiveMs: number): number {
 
 export function* expiryViolations(
   history: readonly ClientOperation[],
-  { keepsToDrift, countsFromPrepare, dates }: LeasePromises,
+  { keepsToDrift, dates }: LeasePromises,
 ): Iterable<Violation> {
   const leases = leasesIn(history);
   const ended = new Map<Lease, ClientOperation>();
@@ -83,7 +81,6 @@ export function* expiryViolations(
         const before = `after ${describeOperation(missing)} found it expired`;
         yield { property: 'an expired key stays away', detail: `${detail}, ${before}` };
       }
-      if (!countsFromPrepare) continue;
       const reportedMs = (read.expires?.wall ?? 0) - (read.lastModified?.wall ?? Infinity);
       if (reportedMs > timeToLiveMs && !isExtension)
         yield { property: COUNTS_FROM_COMMIT, detail: `${detail}, with ${reportedMs} ms to live` };

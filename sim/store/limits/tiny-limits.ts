@@ -30,8 +30,6 @@ export function withTinyLimits(scenario: KeyValueScenario): KeyValueScenario {
 export function makeTiny(scenario: KeyValueScenario, names: readonly LimitName[]): KeyValueScenario {
   let changed = scenario;
   for (const name of names) {
-    // While an upgrade is pending, nodes ignore marks as the previous release does.
-    if (name === 'retryWindow' && scenario.settings.upgrade !== undefined) continue;
     const value = drawOne(streamOf(scenario.seed, 'size', `tiny ${name}`), tinyValuesOf(name), 1);
     const tried = withTinyLimit(changed, name, value);
     if (checkNodeOptions(nodeOptionsOf(tried, nodeId(1))).length === 0) changed = tried;

@@ -131,10 +131,7 @@ export function withErasures(scenario: KeyValueScenario): KeyValueScenario {
 }
 
 export function withConditions(scenario: KeyValueScenario): KeyValueScenario {
-  const { settings } = scenario;
-  return settings.upgrade === undefined
-    ? { ...scenario, settings: { ...settings, conditions: true } }
-    : scenario;
+  return { ...scenario, settings: { ...scenario.settings, conditions: true } };
 }
 
 /** Adds an operator who changes retention policies, to half of the scenarios that remove dead entries and have a meta partition. */

@@ -22,7 +22,7 @@ export const extensions: SideClient = {
   pauses: 2,
   isInBursts: true,
   *round(context) {
-    const { number, name, below, settings, replaced, reach } = context;
+    const { number, name, below, replaced, reach } = context;
     const space: Space = number % 4 === 0 ? { ephemeral: true } : {};
     if (below(5) === 0) return yield* outliveRead(context, space);
     const seen = yield* (below(3) === 0 ? extendInScript : extendInSession)(context, space);
@@ -33,8 +33,7 @@ export const extensions: SideClient = {
       return;
     }
     const state = seen.join(', ');
-    // While an upgrade is pending, an extension is no conflict.
-    if (replaced.has(state) && settings.upgrade === undefined)
+    if (replaced.has(state))
       throw new PropertyBroken(
         'no extension is lost',
         `two transactions have read the expiries ${state}, extended one of those keys, and committed`,

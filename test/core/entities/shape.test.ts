@@ -21,13 +21,8 @@ const entityOf = (initial: object, more: object = {}) =>
     ...more,
   }) as unknown as Entity;
 
-function after(
-  entity: Entity,
-  before: EntityRecord,
-  message: Fields = {},
-  isBeforeShapes = false,
-): EntityRecord {
-  const input = { id: 'a', message: dataCodec().encode(message), wallMs: 1, ids: 'a', isBeforeShapes };
+function after(entity: Entity, before: EntityRecord, message: Fields = {}): EntityRecord {
+  const input = { id: 'a', message: dataCodec().encode(message), wallMs: 1, ids: 'a' };
   const stored = decodeEntityRecord(encodeEntityRecord(handleMessage(entity, before, input)));
   if (!stored.ok) throw new Error(stored.reason);
   return stored.value;
@@ -35,7 +30,7 @@ function after(
 
 const first = entityOf({ count: 0, owner: null });
 const STORED = after(first, NO_ENTITY_RECORD, { count: 5 });
-const OF_RELEASE_7 = after(first, NO_ENTITY_RECORD, { count: 5 }, true);
+const { shape: _, ...OF_RELEASE_7 } = STORED;
 const grown = { count: 0, owner: null, total: 0 };
 
 it.each([
@@ -73,10 +68,7 @@ it('a state that has all fields of a changed `initial` goes on', () => {
 });
 
 it('an earlier record may have a field of another kind', () => {
-  expect(after(first, after(first, OF_RELEASE_7, { count: 'many' }, true)).error).toBe('');
-});
-
-it('nothing is stored or checked while the upgrade is pending', () => {
-  expect(OF_RELEASE_7).not.toHaveProperty('shape');
-  expect(after(entityOf(grown), OF_RELEASE_7, {}, true).error).toBe('');
+  expect(after(first, { ...OF_RELEASE_7, state: after(first, STORED, { count: 'many' }).state }).error).toBe(
+    '',
+  );
 });

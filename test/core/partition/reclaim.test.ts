@@ -173,7 +173,7 @@ describe('after a key is removed', () => {
     const view = { key: 'new', participant: { group: HERE }, base, observed: true };
     const staged = put('new', null);
 
-    partition.apply(atOnce('t', { writes: [staged], reads: [observationOf(view, true)] }));
+    partition.apply(atOnce('t', { writes: [staged], reads: [observationOf(view)] }));
 
     expect([revisionIn(view), revisionIn({ ...view, staged })]).toEqual([-1, 3]);
     expect(partition.read(get('new')).revision).toBe(3);
@@ -183,7 +183,7 @@ describe('after a key is removed', () => {
     const { partition } = deleted();
     reclaim(partition, REMOVE);
     const base = baseOf(partition.read({ ...get('k'), tombstone: true }));
-    const reads = [observationOf({ key: 'k', participant: { group: HERE }, base, observed: true }, true)];
+    const reads = [observationOf({ key: 'k', participant: { group: HERE }, base, observed: true })];
     const all = [reads, [sawRange(partition.state, 'k')]];
     const codes = () => all.map((each) => partition.read(validate('t', each)).code);
     expect(codes()).toEqual([TransactionCode.done, TransactionCode.done]);

@@ -32,9 +32,7 @@ const read = (
   });
 
 const broken = (history: ClientOperation[], promises = {}) =>
-  checkClientHistory(history, { keepsToDrift: true, countsFromPrepare: true, ...promises }).map(
-    ({ property }) => property,
-  );
+  checkClientHistory(history, { keepsToDrift: true, ...promises }).map(({ property }) => property);
 
 const STALE = 'clients see what was acknowledged';
 const TORN = 'snapshots are of one time';
@@ -153,7 +151,6 @@ describe('times to live', () => {
     ];
 
     expect(broken(history('b/w', 300))).toEqual([LATE]);
-    expect(broken(history('b/w', 300), { countsFromPrepare: false })).toEqual([]);
     for (const allowed of [
       history('c/w', 300),
       history('b/w', 150),

@@ -32,7 +32,7 @@ export function judge({ keys, locks, sequences, transfers, observed }: Histories
   if (given.verdict !== 'valid') problems.push(`sequences: ${explainSequences(given)}`);
   const transfer = wrongTransfer(transfers);
   if (transfer !== undefined) problems.push(`transfers: ${transfer}`);
-  const seen = checkClientHistory(observed, { keepsToDrift: true, countsFromPrepare: true });
+  const seen = checkClientHistory(observed, { keepsToDrift: true });
   problems.push(...seen.map(({ property, detail }) => `${property}: ${detail}`));
   if (!observed.some(({ outcome, reads }) => outcome === 'committed' && reads.some(isPresent)))
     problems.push('observers: none has read a key');

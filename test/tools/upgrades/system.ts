@@ -232,7 +232,10 @@ function begin(
       const reclaims = reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
       const failure = failureBy(() => {
         const whole = nodes().map(({ id, state }) => ({ state: state && rules.whole(id, state) }));
-        checkServices(serviceHistory(history), clocks, { reclaims, hasPlaceholders: false });
+        checkServices(serviceHistory(history), clocks, {
+          reclaims,
+          hasPlaceholders: release.newestVersion >= 9,
+        });
         checkTransactions(transactions?.attempts ?? [], finalKeys(whole), context.nowUs());
       }, context.nowUs());
       if (failure !== undefined) return { verdict: 'invalid', failure };

@@ -33,19 +33,16 @@ export interface MirrorPageDone extends RowsDone {
 export interface PagingNode {
   readonly ask: AskPage;
   readonly map: PartitionMap;
-  readonly tellsExpiries: boolean;
 }
 
 /** The `nextCursor` of the result is the key after which the next page begins. */
 export async function readMirrorPage(
-  { ask, map, tellsExpiries }: PagingNode,
+  { ask, map }: PagingNode,
   { prefix, partition, after }: MirrorPageRequest,
   limit: number = PAGE_ROWS,
   space: AnswerSpace = answerSpace(),
 ): Promise<MirrorPageDone> {
   if (prefix === '') return noRows(KeyValueCode.invalidInput, 'the prefix is empty');
-  if (!tellsExpiries)
-    return noRows(KeyValueCode.invalidInput, 'watches deliver no expiries until the upgrade is finalized');
   const group = groupId(partition);
   // The watch may come from a node with another partition map.
   if (!partitionsOf(map).includes(group))
@@ -89,7 +86,6 @@ export function callMirrorPage(
   const node: PagingNode = {
     ask: whileWanted((operation) => requestOf(backend, { operation }), isWanted),
     map: mapOf(backend),
-    tellsExpiries: backend.watches?.tellsExpiries() ?? true,
   };
   const limit = Math.min(PAGE_ROWS, limitsOf(backend).maxPageRows || Infinity);
   return gate.during(withSpace(backend, (space) => readMirrorPage(node, request, limit, space)));

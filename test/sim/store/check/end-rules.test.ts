@@ -20,7 +20,6 @@ import { leader, raft, verdictOf } from './support/states.js';
 import { entryOf } from '../../../../core/operations/stored-forms.js';
 
 const NODE = 1;
-const SWEEPING = { sweeps: true, validates: true };
 const PERCENT = 20;
 /** 100 ms by the slower of two clocks that may each be a fifth wrong. */
 const LONGEST_MS = 150;
@@ -77,8 +76,8 @@ function show(nowMs: number, operation: Operation, told: Outcome): string {
 
 /** Leads from 1,000 ms on and applies both at 5,000 ms. */
 function lead(): void {
-  rules.noted(undefined, at(0), 1_000, SWEEPING);
-  rules.noted(at(0), at(2), 5_000, SWEEPING);
+  rules.noted(undefined, at(0), 1_000, {});
+  rules.noted(at(0), at(2), 5_000, {});
 }
 
 describe('a leader that reads the present', () => {
@@ -99,7 +98,7 @@ describe('a leader that reads the present', () => {
   });
 
   it('counts what an earlier leader armed since its own leadership began', () => {
-    rules.noted(at(2, raft(NODE, [1, 1], { term: 1 })), at(2), 9_000, SWEEPING);
+    rules.noted(at(2, raft(NODE, [1, 1], { term: 1 })), at(2), 9_000, {});
 
     expect(show(9_000 + LONGEST_MS, { type: 'Get', key: 'k' }, shownKey)).toBe('holds');
     expect(show(9_001 + LONGEST_MS, { type: 'Get', key: 'k' }, shownKey)).toBe('what is over is not shown');
@@ -107,7 +106,7 @@ describe('a leader that reads the present', () => {
 
   it('begins anew with each leadership, and with each run', () => {
     lead();
-    rules.noted(at(2), at(2, leader(NODE, [1, 1], { term: 3 })), 20_000, SWEEPING);
+    rules.noted(at(2), at(2, leader(NODE, [1, 1], { term: 3 })), 20_000, {});
     expect(show(20_000 + LONGEST_MS, { type: 'Get', key: 'k' }, shownKey)).toBe('holds');
 
     rules.crashed(NODE);

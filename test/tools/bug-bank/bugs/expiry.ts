@@ -13,8 +13,8 @@ export const EXPIRY: readonly Bug[] = [
     'a commit does not say which expiry its transaction has read',
     edit(
       'core/transactions/key-view.ts',
-      'if (base.exists && withExpiry) {',
-      'if (base.exists && withExpiry && false) {',
+      'if (base.exists) {',
+      'if (base.exists && false) {',
     ),
   ),
   bug(
@@ -25,7 +25,7 @@ export const EXPIRY: readonly Bug[] = [
   bug(
     'extension-without-timestamp',
     'a leader does not ask for the time of an extension',
-    edit('core/actors/consensus/proposals.ts', "isEnabled(turn, 'validatedExpiry')", 'false'),
+    edit('core/actors/consensus/proposals.ts', ', stampsExtension: true', ''),
   ),
   bug(
     'commit-overlooks-expiry',
@@ -39,11 +39,7 @@ export const EXPIRY: readonly Bug[] = [
   bug(
     'new-leader-writes-before-expiries',
     'a new leader takes every key as live until it has applied the earlier terms',
-    edit(
-      'core/actors/expiry.ts',
-      "return dependsOnExpiry(operation) && isEnabled(turn, 'validatedExpiry');",
-      'return false;',
-    ),
+    edit('core/actors/expiry.ts', 'return dependsOnExpiry(operation);', 'return false;'),
   ),
   bug(
     'refused-validation-aborts',
@@ -72,15 +68,11 @@ export const EXPIRY: readonly Bug[] = [
   bug(
     'slow-clock-dates-keys',
     'a key ends by the date that a slow clock has given it',
-    edit(DATES, 'if (isUndated === true || !isEnabled(', 'if (!isEnabled('),
+    edit(DATES, 'if (isUndated === true) return undefined;', ''),
   ),
   bug(
     'delayed-report-blames-own-clock',
     'a node takes its clock for wrong when the reports of the others are delayed',
-    edit(
-      'core/clock/cluster-time.ts',
-      'const isMeasured = rules.hasRoundTrips === true &&',
-      'const isMeasured = false &&',
-    ),
+    edit('core/clock/cluster-time.ts', 'report === undefined ? offsetMs :', 'true ? offsetMs :'),
   ),
 ];

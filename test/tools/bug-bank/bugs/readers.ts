@@ -9,7 +9,7 @@ export const READERS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'events-of-earlier-entity',
       'a subscription from the start gets the events of a destroyed entity with the same id',
-      edit('core/actors/entities/concluding.ts', "isEnabled(turn, 'entityStarts')", 'false'),
+      edit('core/actors/entities/concluding.ts', 'floor >= 0 ? floor : undefined', 'undefined'),
     ),
   ],
   'test/outside/database-readers.test.ts': [

@@ -351,11 +351,6 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/deciding.ts', 'mixText(known.number, user)', 'known.number'),
     ),
     bug(
-      'replicated-user-key-too-early',
-      'a key is stored where a leader of release 0.7.0 does not find it',
-      edit('core/replicated/deciding.ts', 'hasUserKeys ? ', 'true ? '),
-    ),
-    bug(
       'replicated-shared-key-runs-again',
       'a key from before the upgrade runs again',
       edit('core/replicated/deciding.ts', '[...own, ...shared]', 'own'),

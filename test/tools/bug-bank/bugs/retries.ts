@@ -25,11 +25,7 @@ export const RETRIES: readonly Bug[] = [
   bug(
     'forgotten-request-counts-as-new',
     'a node ignores the mark of a write, so a repetition whose retry record is gone runs again',
-    edit(
-      GATEWAY,
-      "requestId !== undefined && isEnabled(turn, 'marks') ? request.mark : undefined",
-      'undefined',
-    ),
+    edit(GATEWAY, 'requestId === undefined ? undefined : request.mark', 'undefined'),
   ),
   bug(
     'joined-write-ignores-mark',

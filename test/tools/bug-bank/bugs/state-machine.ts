@@ -72,7 +72,7 @@ export const STATE_MACHINE: readonly Bug[] = [
   bug(
     'replaced-leaves-no-time',
     'a write without history leaves no placeholder, so the version before the replaced one cannot be read',
-    edit('core/actors/consensus/proposals.ts', "isEnabled(turn, 'placeholders')", 'false'),
+    edit('core/actors/consensus/proposals.ts', 'mayReplace(operation) ?', 'false ?'),
   ),
   bug(
     'delete-keeps-revision',

@@ -83,7 +83,7 @@ export const WATCHES: readonly Bug[] = [
   bug(
     'watch-omits-expiry',
     'the leader does not mark its expiries, so no watch delivers them',
-    edit('core/actors/consensus/proposals.ts', "isEnabled(turn, 'toldExpiries')", 'false'),
+    edit('core/actors/consensus/proposals.ts', 'return endsKey ?', 'return false ?'),
   ),
   bug(
     'watch-shows-outdated-expiry',
