@@ -1,7 +1,6 @@
 /** The contract of a user's actor. `createMachine` makes a machine of several. */
 
 import type { Draft } from 'immer';
-import type { Added } from './added.js';
 import type { Clocks } from './machine.js';
 
 /** A message names the actor that gets it. */
@@ -75,13 +74,12 @@ export interface ActorContext<Message, Answer> {
 }
 
 /** An `ActorContext` with named timers, random numbers and the list of the other nodes. */
-export interface ProtocolContext<Message, Answer, Timer extends string = string>
-  extends
-    ActorContext<Message, Answer>,
-    Added<{
-      /** The nodes to which this one has a link: `neighbours` of `createMachine`, or else `peers`. */
-      readonly neighbours: readonly number[];
-    }> {
+export interface ProtocolContext<Message, Answer, Timer extends string = string> extends ActorContext<
+  Message,
+  Answer
+> {
+  /** The nodes to which this one has a link: `neighbours` of `createMachine`, or else `peers`. */
+  readonly neighbours: readonly number[];
   /** All nodes but this one. */
   readonly peers: readonly number[];
   /** Calls `timeout` of this actor once, after `ms` milliseconds. It replaces the actor's timer of that name. A crash drops it. */

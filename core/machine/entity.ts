@@ -2,7 +2,6 @@
 
 import { isDraftable, type Draft } from 'immer';
 import { dataCodec, type DataCodec } from '../data/codec.js';
-import type { Added } from './added.js';
 import type { Arbitrary } from './arbitrary.js';
 import type { Access, Caller } from './caller.js';
 import {
@@ -139,11 +138,10 @@ export interface EntityAtId {
 }
 
 /** A type of entity, as `defineEntity` returns it. Give it to a node, a client and the simulator. */
-export type Entity<State = unknown, Message = unknown, Reply = unknown, Event = unknown> = Added<{
+export type Entity<State = unknown, Message = unknown, Reply = unknown, Event = unknown> = {
   /** The entity with this id, for `send` and `call`. */
   of(id: string): Target<Message, Reply>;
-}> &
-  EntityDefinition<State, Message, Reply, TestContext<Message, Reply, Event>> &
+} & EntityDefinition<State, Message, Reply, TestContext<Message, Reply, Event>> &
   AnyEntity;
 
 /**

@@ -1,7 +1,6 @@
 /** The last argument of `apply`. It has the names and rules of an entity's context. */
 
 import { readValue } from '../data/tagged-json.js';
-import type { Added } from '../machine/added.js';
 import type { Caller } from '../machine/caller.js';
 import {
   checkDate,
@@ -17,7 +16,7 @@ import { EMPTY_AGENDA, newTimer, nextCallId, withAsk, type Agenda, type Ask, typ
 import { encodeWithin, MAX_ASK_BYTES, MAX_REPLY_BYTES, NotStorable } from './limits.js';
 
 /** The last argument of `apply`. What it is asked to do is committed with the new state. Pass it on whole: a spread copies only `now`. */
-export interface CommandContext<Command = unknown> extends Added<{
+export interface CommandContext<Command = unknown> {
   /** Sets a timer: `apply` gets the command once, when the cluster has had a leader for `ms` milliseconds. It replaces a timer of that name. */
   after(this: void, ms: number, command: Command, name?: string): void;
   /** Like `after`, for a time in milliseconds since 1970. */
@@ -33,7 +32,6 @@ export interface CommandContext<Command = unknown> extends Added<{
     input: NoInfer<In>,
     then: Then<Command, NoInfer<Out>>,
   ): void;
-}> {
   /** Milliseconds since 1970, as the clocks of a majority had reached them. Only `wavetank reset-clock` takes it back. */
   readonly now: number;
   /** Who has made the command: `self` for a timer or the result of a call. A node always gives it. */
@@ -140,7 +138,7 @@ export function openContext(
   }
 
   // Under an entry of release 0.5.0, `apply` may have stored, cloned or compared its context. So that lists only `now`.
-  const context = { now };
+  const context = { now } as CommandContext;
   Object.defineProperty(context, ADDED, { value: { after, at, cancel, send, call, getCaller, isOwn } });
   for (const [name, accessor] of ACCESSORS) Object.defineProperty(context, name, accessor);
   return { context, asked };

@@ -1,6 +1,5 @@
 /** The steps that the code of a workflow can take. Each yields a request, and `branches.ts` gives it the value. */
 
-import type { Added } from '../machine/added.js';
 import type { Caller } from '../machine/caller.js';
 import type { Result, Target } from '../machine/target.js';
 import { hasChanged, keptInput } from './inputs.js';
@@ -10,7 +9,7 @@ import { markFinished, markUsed } from './second-use.js';
 export type FlowStep<Value> = Generator<unknown, Value, unknown>;
 
 /** The first argument of a workflow's `run`. */
-export interface Flow<Signal = never, Event = never> extends Added<{
+export interface Flow<Signal = never, Event = never> {
   /** Runs steps in parallel, and gives the value of the first that ends. The others are cancelled. */
   readonly race: <Steps extends readonly FlowStep<unknown>[]>(
     steps: readonly [...Steps],
@@ -28,7 +27,6 @@ export interface Flow<Signal = never, Event = never> extends Added<{
   readonly uncancellable: <Value>(steps: FlowStep<Value>) => FlowStep<Value>;
   /** Replaces the run by a new one of the newest version, without steps. Waiting signals stay. No `finally` block runs. */
   readonly continueAsNew: (input: unknown) => FlowStep<never>;
-}> {
   readonly id: string;
   /** When the previous step ended, in milliseconds since 1970. It changes, so read it as `flow.now` and do not destructure it. */
   readonly now: number;

@@ -3,7 +3,6 @@
 export type { Decoded } from '../../core/data/decoded.js';
 export type { PublishedEvent } from '../../core/entities/event-page.js';
 export type { CallResult, Outgoing } from '../../core/entities/record.js';
-export type { Added } from '../../core/machine/added.js';
 export type { Arbitrary } from '../../core/machine/arbitrary.js';
 export type { AnyEffect, EffectDefinition } from '../../core/machine/effect.js';
 export type { AnyEntity, EntityDefinition, EntityStep } from '../../core/machine/entity.js';

@@ -70,7 +70,8 @@ function pathsRead(
     };
   });
   const healed = nodes.filter((node) => !facts.unhealed.includes(node)).map(nodeId);
-  const cluster = { up, healed, size: nodes.length, nowMs: Math.floor((failure?.atUs ?? 0) / 1_000) };
+  const nowMs = Math.floor((failure?.atUs ?? 0) / 1_000);
+  const cluster = { up, healed, size: nodes.length, nowMs, faults: [], slow: [], sent: () => 0 };
   try {
     withHistory(cluster, (facts.history ?? []) as readonly never[]);
   } catch {

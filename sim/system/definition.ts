@@ -1,6 +1,5 @@
 /** The type of a definition for `defineSystem`. */
 
-import type { Added } from '../../core/machine/added.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { Assumptions } from '../faults/assumptions.js';
@@ -72,16 +71,13 @@ export interface Definition<
   readonly describe?: Description<State, Message, Request, Answer>;
 }
 
-type MachineMaker<Settings, State, Message, Request, Answer, Stored> = (
-  member: {
-    readonly node: NodeId;
-    /** How many nodes there are; they are numbered from 1. */
-    readonly nodes: number;
-    readonly settings: Settings;
-    /** The name of one of `variants`; undefined for the plain system. */
-    readonly variant?: string | undefined;
-  } & Added<{
-    /** The nodes to which this node may send: every other node, unless the system assumes a `topology`. */
-    readonly neighbours: readonly number[];
-  }>,
-) => Machine<State, Message, Request, Answer, Stored>;
+type MachineMaker<Settings, State, Message, Request, Answer, Stored> = (member: {
+  readonly node: NodeId;
+  /** How many nodes there are; they are numbered from 1. */
+  readonly nodes: number;
+  readonly settings: Settings;
+  /** The name of one of `variants`; undefined for the plain system. */
+  readonly variant?: string | undefined;
+  /** The nodes to which this node may send: every other node, unless the system assumes a `topology`. */
+  readonly neighbours: readonly number[];
+}) => Machine<State, Message, Request, Answer, Stored>;

@@ -4,7 +4,6 @@
  *     always('at most one leader', ({ up }) => up.filter(({ state }) => state.leads).length <= 1)
  */
 
-import type { Added } from '../../core/machine/added.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { inWords } from '../world/authored.js';
 import type { Check } from './checks.js';
@@ -94,8 +93,9 @@ export interface Makers<State, Stored> {
 }
 
 /** The functions that make properties, including `atEnd`, typed for a system whose clients make operations of the type `Input`. */
-export interface PropertyMakers<State, Stored, Input, Answer>
-  extends Makers<State, Stored>, Added<{ readonly atEnd: typeof atEnd<State, Stored, Input, Answer> }> {}
+export interface PropertyMakers<State, Stored, Input, Answer> extends Makers<State, Stored> {
+  readonly atEnd: typeof atEnd<State, Stored, Input, Answer>;
+}
 
 /** Gives the same system with more properties. @throws TypeError when one of them is no property. */
 export function withProperties<Settings, State, Message, Request, Answer, Stored>(

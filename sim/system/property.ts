@@ -1,6 +1,5 @@
 /** The type of a property, and its view of the cluster. */
 
-import type { Added } from '../../core/machine/added.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { LastingFault } from '../scenario/lasting.js';
@@ -8,14 +7,13 @@ import type { Costs } from './costs.js';
 import type { WriteProgress } from './write-progress.js';
 
 /** The nodes of a simulated cluster, as a property sees them. */
-export interface Cluster<State, Stored> extends Added<{
+export interface Cluster<State, Stored> {
   /** The faults that are active now. */
   readonly faults: readonly SeenFault[];
   /** The nodes that work, but have a slow link, processor or disk now. */
   readonly slow: readonly NodeId[];
   /** Counts the messages that nodes have sent to other nodes, whether they arrived or not. `explore` cannot count them. */
   readonly sent: (filter?: MessageFilter) => number;
-}> {
   readonly nowMs: number;
   /** The nodes that run, in ascending order. */
   readonly up: readonly Member<State, Stored>[];

@@ -1,7 +1,6 @@
 /** The typed client of a replicated state machine. */
 
 import { readValue } from '../../../core/data/tagged-json.js';
-import type { Added } from '../../../core/machine/added.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import type { ReplicatedTypes } from '../../../core/replicated/client-types.js';
 import { codeOfUnsendable, encodeWithin } from '../../../core/replicated/limits.js';
@@ -36,19 +35,15 @@ export type ReadAnswer<Read> = Read extends (
   : never;
 
 /** A client of a replicated state machine. Its methods throw `WavetankError`. */
-export interface ReplicatedClient<Command, Reply, Reads>
-  extends
-    AsyncDisposable,
-    Added<{
-      /**
-       * Gives the answer of a read, and then each time that it has changed. It may skip answers, but never gives an older one. After the
-       * first, it outlasts any outage. It ends with `signal` or `close`.
-       */
-      watch<Name extends keyof Reads & string>(
-        name: Name,
-        ...rest: ReadArguments<Reads[Name]>
-      ): AsyncGenerator<ReadAnswer<Reads[Name]>, void>;
-    }> {
+export interface ReplicatedClient<Command, Reply, Reads> extends AsyncDisposable {
+  /**
+   * Gives the answer of a read, and then each time that it has changed. It may skip answers, but never gives an older one. After the
+   * first, it outlasts any outage. It ends with `signal` or `close`.
+   */
+  watch<Name extends keyof Reads & string>(
+    name: Name,
+    ...rest: ReadArguments<Reads[Name]>
+  ): AsyncGenerator<ReadAnswer<Reads[Name]>, void>;
   /**
    * Applies a command once, however often the client must send it. With an `idempotencyKey`, another call with that key gets the
    * first reply too, also from another process.

@@ -1,7 +1,6 @@
 /** A client of entities on `fetch`. The nodes need `--allow-origin`. */
 
 import { writeValue } from '../../../core/data/tagged-json.js';
-import type { Added } from '../../../core/machine/added.js';
 import { entityKey } from '../../../core/operations/entity-command.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import {
@@ -31,7 +30,7 @@ export interface BrowserClientOptions {
 }
 
 /** A client of entities for browsers. Its calls fail with an `Error` that has a `code`, as those of `createClient` do. */
-export interface BrowserClient extends Added<{
+export interface BrowserClient {
   /** One run of a workflow. @param type the result of `defineWorkflow`, or the workflow's name. */
   workflow<In = unknown, Out = unknown, Signal = unknown>(
     type: WorkflowType<In, Out, Signal> | string,
@@ -39,7 +38,6 @@ export interface BrowserClient extends Added<{
   ): RunHandle<In, Out, Signal>;
   /** The runs of a workflow, in no order. */
   runs(type: { readonly name: string } | string, options?: Limits & RunFilter): AsyncIterable<ListedRun>;
-}> {
   /** One entity. @param type the result of `defineEntity`, or the type's name. */
   entity<State = unknown, Message = unknown, Reply = unknown, Event = unknown>(
     type: Entity<State, Message, Reply, Event> | string,

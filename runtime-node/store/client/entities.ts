@@ -1,6 +1,5 @@
 /** The typed client of a user-defined entity. */
 
-import type { Added } from '../../../core/machine/added.js';
 import { createHash } from 'node:crypto';
 import { decodeOrThrow } from '../../../core/data/codec.js';
 import type { AnyEntity, Entity } from '../../../core/machine/entity.js';
@@ -27,16 +26,12 @@ export interface Entities {
 }
 
 /** `Entities`, extended with subscriptions and lists. */
-export interface ApplicationEntities
-  extends
-    Entities,
-    Added<{
-      /**
-       * The ids of the entities of a type that have a state, in no order. An entity that is created or destroyed during the
-       * listing may be missing.
-       */
-      list(type: AnyEntity, options?: CallOptions & { readonly prefix?: string }): AsyncIterable<string>;
-    }> {
+export interface ApplicationEntities extends Entities {
+  /**
+   * The ids of the entities of a type that have a state, in no order. An entity that is created or destroyed during the
+   * listing may be missing.
+   */
+  list(type: AnyEntity, options?: CallOptions & { readonly prefix?: string }): AsyncIterable<string>;
   /** Returns the client of one entity. The entity is created by its first message. Every node must host its type. */
   entity<State, Message, Reply, Event = unknown>(
     type: Entity<State, Message, Reply, Event>,
@@ -64,21 +59,22 @@ export interface EntityClient<State, Message, Reply> {
 }
 
 /** The result of `client.entity`: an `EntityClient` that also subscribes. */
-export interface EntityHandle<State, Message, Reply, Event = unknown>
-  extends
-    EntityClient<State, Message, Reply>,
-    Added<{
-      /**
-       * Yields the entity's events from the revisions above `after`, each once and in order; -1 gives all. Without `after`, the
-       * subscription begins at the newest revision. It continues through outages, and ends when the entity is destroyed.
-       *
-       * @throws WavetankError; with the code `historyUnavailable`, read the state and subscribe from its revision.
-       */
-      subscribe(options?: {
-        readonly after?: number;
-        readonly signal?: AbortSignal;
-      }): AsyncIterable<PublishedEvent<Event>>;
-    }> {}
+export interface EntityHandle<State, Message, Reply, Event = unknown> extends EntityClient<
+  State,
+  Message,
+  Reply
+> {
+  /**
+   * Yields the entity's events from the revisions above `after`, each once and in order; -1 gives all. Without `after`, the
+   * subscription begins at the newest revision. It continues through outages, and ends when the entity is destroyed.
+   *
+   * @throws WavetankError; with the code `historyUnavailable`, read the state and subscribe from its revision.
+   */
+  subscribe(options?: {
+    readonly after?: number;
+    readonly signal?: AbortSignal;
+  }): AsyncIterable<PublishedEvent<Event>>;
+}
 
 /** The options of `ask`. */
 export interface EntityAskOptions extends CallOptions {

@@ -8,7 +8,6 @@ import {
   type KeyValueOutcome,
   type Value,
 } from '../../../core/operations/command.js';
-import type { Added } from '../../../core/machine/added.js';
 import type { HandledFields } from '../../../core/operations/handled-fields.js';
 import type { WatchScope } from '../../../core/watches/frames.js';
 import type { CallOptions } from '../../service/client/call-options.js';
@@ -88,19 +87,14 @@ export interface KeyValue extends KeyInfo {
  * console.log(await keys.exists('users/99'), await keys.get('users/99')); //=> false undefined
  * ```
  */
-export interface Keys
-  extends
-    ManyKeys,
-    Ranges,
-    Added<{
-      /**
-       * Reads all persistent keys with the prefix into memory, and keeps them up to date until the mirror is closed. The mirror has
-       * every write that was acknowledged before this call. It recovers by itself from restarts of nodes and from lost history.
-       *
-       * @throws WavetankError
-       */
-      mirror(prefix: string, options?: MirrorOptions): Promise<Mirror>;
-    }> {
+export interface Keys extends ManyKeys, Ranges {
+  /**
+   * Reads all persistent keys with the prefix into memory, and keeps them up to date until the mirror is closed. The mirror has
+   * every write that was acknowledged before this call. It recovers by itself from restarts of nodes and from lost history.
+   *
+   * @throws WavetankError
+   */
+  mirror(prefix: string, options?: MirrorOptions): Promise<Mirror>;
   /** @throws WavetankError */
   set(key: string, value: ValueInput, options?: SetOptions): Promise<SetResult>;
   /** Stores the value as JSON text. `undefined` has no JSON form, and is refused. @throws TypeError, WavetankError */

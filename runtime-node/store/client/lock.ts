@@ -1,7 +1,6 @@
 /** The client's interface for locks. */
 
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
-import type { Added } from '../../../core/machine/added.js';
 import type { CallOptions } from '../../service/client/call-options.js';
 
 /** A handle of a lock. Disposing of it releases the lock. */
@@ -76,10 +75,9 @@ export interface LockInfo {
  * console.log(await client.locks.info('jobs/nightly')); //=> undefined
  * ```
  */
-export interface Locks extends Added<{
+export interface Locks {
   /** Like `acquire`, but a lock that is still busy after `waitMs` is an error. @throws WavetankError with `alreadyLocked` then. */
   acquireOrThrow(resource: string, options: AcquireOptions): Promise<Lock>;
-}> {
   /**
    * Acquires a lock. If another owner still holds it after `waitMs`, the result has `isAcquired: false`. While nodes answer "try
    * again", the call retries until its signal is aborted: `timeoutMs` only limits the time without any answer.

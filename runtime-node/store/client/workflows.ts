@@ -1,7 +1,6 @@
 /** The typed client of workflows: one run, and lists of runs. */
 
 import { readValue } from '../../../core/data/tagged-json.js';
-import type { Added } from '../../../core/machine/added.js';
 import type { AnyEntity } from '../../../core/machine/entity.js';
 import { describeEntityKey, entityKey } from '../../../core/operations/entity-command.js';
 import { runHandleOver, type RunAnswer, type RunHandle, type WorkflowType } from '../protocol/run-handle.js';
@@ -13,7 +12,7 @@ import type { ClientPort } from './port.js';
 import { sleepUnlessAborted } from '../../service/client/sleep.js';
 
 /** The client's methods for workflows. */
-export type Workflows = Added<{
+export type Workflows = {
   /** One run of a workflow. Every node must host its type. */
   workflow<In, Out, Signal>(
     type: WorkflowType<In, Out, Signal>,
@@ -21,7 +20,7 @@ export type Workflows = Added<{
   ): RunHandle<In, Out, Signal, CallOptions>;
   /** The runs of a workflow in the whole cluster, in no order. A run that changes during the listing may be missing. */
   runs(type: AnyEntity, options?: CallOptions & RunFilter): AsyncIterable<ListedRun>;
-}>;
+};
 
 export function createWorkflows(port: ClientPort, defaultMs: number): Workflows {
   const limited = (options: CallOptions = {}): CallOptions & { readonly timeoutMs: number } => ({

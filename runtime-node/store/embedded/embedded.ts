@@ -3,23 +3,18 @@
  * one computer that need persistent locks, keys and sequences.
  */
 
-import type { Added } from '../../../core/machine/added.js';
 import type { Caller } from '../../../core/machine/caller.js';
 import { clientOver, type ApplicationClient, type WavetankClient } from '../client/client.js';
 import type { EmbeddedOptions, RunningNode } from './start-node.js';
 
 /** A node in this process, with the methods of a client. Dispose of it to stop it. */
-export interface EmbeddedNode
-  extends
-    WavetankClient,
-    Omit<RunningNode, 'port' | 'portOf'>,
-    Added<{
-      /**
-       * Returns a client of this node whose entity calls are made as the given caller. Closing that client stops the node.
-       * @throws TypeError
-       */
-      as(caller: Caller): ApplicationClient;
-    }> {}
+export interface EmbeddedNode extends WavetankClient, Omit<RunningNode, 'port' | 'portOf'> {
+  /**
+   * Returns a client of this node whose entity calls are made as the given caller. Closing that client stops the node.
+   * @throws TypeError
+   */
+  as(caller: Caller): ApplicationClient;
+}
 
 /**
  * Starts a node in this process, and waits until it takes requests.

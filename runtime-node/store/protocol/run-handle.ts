@@ -1,6 +1,5 @@
 /** A client's handle for one run of a workflow. The clients for Node and for browsers share this, so it imports no Node module. */
 
-import type { Added } from '../../../core/machine/added.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import type { WorkflowMessage, WorkflowState } from '../../../core/workflows/workflow.js';
 import { queryOf, type RunDescription, type StepFilter } from './run-views.js';
@@ -24,7 +23,7 @@ interface MessageOptions {
 }
 
 /** One run of a workflow. Each message takes effect once. A message that does not fit the run's status fails with `handlerFailed`. */
-export interface RunHandle<In, Out, Signal, Options = Limits> extends Added<{
+export interface RunHandle<In, Out, Signal, Options = Limits> {
   /**
    * Accepts a recorded step although the deployed code takes it with another input. The step is not executed again. A stuck run
    * goes on, and a failed one can be resumed.
@@ -33,7 +32,6 @@ export interface RunHandle<In, Out, Signal, Options = Limits> extends Added<{
    * @returns the next step that has another input and still blocks the run; undefined if there is none.
    */
   readonly accept: (step: string, options?: Options & MessageOptions) => Promise<string | undefined>;
-}> {
   /**
    * Starts the run, and does not wait for its end. If the run exists with an equal input, nothing happens. If it exists with
    * another input, the call fails with `alreadyExists`.

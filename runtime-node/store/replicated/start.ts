@@ -1,6 +1,5 @@
 /** `startReplicated`: a node in the user's own process, with the store's backups. Their code is loaded only if the node has some. */
 
-import type { Added } from '../../../core/machine/added.js';
 import type { Replicated } from '../../../sim/replicated/definition.js';
 import { invalidOption } from '../../service/client/call-options.js';
 import { WavetankError } from '../../service/client/error.js';
@@ -15,18 +14,15 @@ import { BACKUPS, type BackupOptions } from '../backups/options.js';
 import type { BackupJobs } from '../backups/service.js';
 
 /** A node of a replicated service in this process, and its client. */
-export interface ReplicatedNode<Command, Reply, Reads>
-  extends
-    ReplicatedClient<Command, Reply, Reads>,
-    Added<{
-      /**
-       * Takes a backup with every command that was acknowledged before this call. It needs the option `backups`, and a majority.
-       * `timeoutMs` limits the wait for that majority, and not the writing. Default: that of the node, or else 30 s.
-       */
-      backup(options?: {
-        readonly timeoutMs?: number;
-      }): Promise<{ readonly backupId: string; readonly sizeBytes: number }>;
-    }> {}
+export interface ReplicatedNode<Command, Reply, Reads> extends ReplicatedClient<Command, Reply, Reads> {
+  /**
+   * Takes a backup with every command that was acknowledged before this call. It needs the option `backups`, and a majority.
+   * `timeoutMs` limits the wait for that majority, and not the writing. Default: that of the node, or else 30 s.
+   */
+  backup(options?: {
+    readonly timeoutMs?: number;
+  }): Promise<{ readonly backupId: string; readonly sizeBytes: number }>;
+}
 
 /**
  * Starts a node of a replicated service in this process, and gives a client of it. Closing that client stops the node.

@@ -82,7 +82,7 @@ it.each<[string, Partial<typeof base>, RegExp]>([
     'an object in two places',
     {
       apply: (state) =>
-        void (base.apply(state, 1, { now: 0 }) === 1 && (state.last = defined(state.counts.get(1)))),
+        void (base.apply(state, 1, { now: 0 } as never) === 1 && (state.last = defined(state.counts.get(1)))),
     },
     /survives a snapshot: .*two places/,
   ],

@@ -36,7 +36,9 @@ function check(steps: readonly Step[], description = PROMISING): unknown {
         writes: { run, lastWrite, syncedWrite, durableWrite: 0 },
       });
       if (isDown) up.delete(node);
-      return invariants.map((holds) => holds({ nowMs: 0, size: 3, healed: [], up: [...up.values()] }));
+      return invariants.map((holds) =>
+        holds({ nowMs: 0, size: 3, healed: [], faults: [], slow: [], sent: () => 0, up: [...up.values()] }),
+      );
     })
     .find((verdict) => verdict !== true);
 }

@@ -31,7 +31,7 @@ function check(steps: readonly Seen[], description = ALL): string | undefined {
   for (const { node, run = 1, lastWrite = 0, durableWrite = 0, ...state } of steps) {
     const up = [{ id: nodeId(node), state, stored: () => [], writes: { run, lastWrite, durableWrite } }];
     for (const { name, holds } of invariants) {
-      const verdict = holds({ nowMs: 0, size: 3, healed: [], up });
+      const verdict = holds({ nowMs: 0, size: 3, healed: [], faults: [], slow: [], sent: () => 0, up });
       if (verdict !== true) return `${name}: ${verdict}`;
     }
   }
@@ -205,7 +205,7 @@ it('without memory, as in explore, it compares the nodes of one state', () => {
   const up = states.map((state, i) => ({ id: nodeId(i + 1), state, stored: () => [] }));
 
   const broken = replicatedLog(ALL).filter(
-    ({ holds }) => holds({ nowMs: 0, size: 3, healed: [], up }) !== true,
+    ({ holds }) => holds({ nowMs: 0, size: 3, healed: [], faults: [], slow: [], sent: () => 0, up }) !== true,
   );
 
   expect(broken.map(({ name }) => name)).toEqual(['a leader has all committed entries']);

@@ -35,7 +35,7 @@ export const ENTRIES: Readonly<Record<string, EntryGuide>> = {
     purpose: 'call a cluster from Node, and define entities, effects and workflows',
     first: `createClient ClientOptions WavetankClient Keys Locks Sequences Transactions isWavetankError WavetankError
       defineEntity EntityDefinition HandlerContext defineEffect defineWorkflow Flow`,
-    listed: `Added CallResult Outgoing ChangeAnswer MemberAnswer MembersAnswer WavetankErrorDetails OutboxItem Move PastMove
+    listed: `CallResult Outgoing ChangeAnswer MemberAnswer MembersAnswer WavetankErrorDetails OutboxItem Move PastMove
       PlacementReport ReportedNode ReportedPartition ReportedRange KeySpaceRanges LeaderOnly MeasuredRange MergeAnswer
       PartitionPlacement PartitionState Placement RangeDescriptor RangeMap RangePlan RegisterAnswer ReplicaRole
       ReplicationFactorAnswer RoutingMode SplitAnswer SplitStatus UnregisterAnswer`,
