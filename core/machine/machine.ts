@@ -135,8 +135,7 @@ export interface Send<Message> {
   readonly to: NodeId;
   readonly messages: readonly Message[];
   /**
-   * The host keeps the messages until this write is durable, and then sends them without a turn. Only the store's node uses it, and only
-   * with the option `savesTurns`.
+   * The host keeps the messages until this write is durable, and then sends them without a turn. Only the store's node uses it.
    */
   readonly after?: WriteNumber;
 }

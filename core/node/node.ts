@@ -52,7 +52,6 @@ export function createNode(given: ThreadedNodeOptions): NodeMachine {
   const problems = checkNodeOptions(options);
   assert(problems.length === 0, () => `node options: ${problems.join('; ')}`);
   const machine = options.checksIdentity === true ? withIdentity(options) : withoutIdentity(options);
-  if (options.savesTurns !== true) return machine;
   return { ...machine, mayWait: (state, event) => mayWait(options, state, event) };
 }
 

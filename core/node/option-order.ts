@@ -19,8 +19,6 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   limits: undefined,
   ephemeralBytes: undefined,
   sessionValueBytes: undefined,
-  savesTurns: undefined,
-  usesBackgroundLane: undefined,
 };
 
 /** The same options, with all fields in one order. */

@@ -71,13 +71,6 @@ export interface NodeOptions extends NodeTuning {
 export interface ThreadedNodeOptions extends NodeOptions {
   /** How many threads may have groups, the main thread included; absent for one. */
   readonly threads?: number;
-  /**
-   * The host supports `Send.after`: it holds messages back until a write is durable. The node then uses that, and offers
-   * `mayWait`, to need fewer turns. Only such a node uses `appendFallbackMs`, with which a commit can need a timer.
-   */
-  readonly savesTurns?: boolean;
-  /** The node marks its background work with `inBackground`, and its log does not wait for that. Servers set it. */
-  readonly usesBackgroundLane?: boolean;
 }
 
 /** Options that have every setting. */
@@ -94,7 +87,7 @@ export const DEFAULT_NODE_OPTIONS: Omit<FullNodeOptions, 'node' | 'voters' | 'ad
 export function withDefaultTuning(options: NodeOptions): FullNodeOptions {
   const optional = OPTIONAL_TUNABLES.map((name) => [name, options[name] ?? DEFAULT_TUNING[name]]);
   const full = { ...options, ...Object.fromEntries(optional) } as FullNodeOptions;
-  const sparesNone = full.savesTurns !== true || full.retryWindow < LEAST_WINDOW_TO_SPARE;
+  const sparesNone = full.retryWindow < LEAST_WINDOW_TO_SPARE;
   return sparesNone && full.appendFallbackMs > 0 ? { ...full, appendFallbackMs: 0 } : full;
 }
 

@@ -3,6 +3,7 @@
 /** By name: what a node always does now. */
 const REMOVED_SETTINGS: Readonly<Record<string, string>> = {
   shortCommits: 'a commit always takes as few log entries as it can',
+  oneRoundCommits: 'a transaction that writes every key that it has read commits in one round',
   detectLostLocks: 'a transaction that has lost a lock is always aborted at its commit',
 };
 

@@ -87,7 +87,7 @@ function freeze(turn: SessionTurn, waiters: readonly Waiter[]): void {
   const isLocked = session.options.locking === 'pessimistic' && onlySets !== 'blind';
   const isBlind = !isLocked && parts.some(({ reads, writes }) => reads.length < writes.length);
   const isOneRound =
-    turn.context.oneRoundCommits === true && !isBlind && mayTakeOneRound(parts, turn.context.limits);
+    turn.context.isContended !== true && !isBlind && mayTakeOneRound(parts, turn.context.limits);
   const commit = commitFrom({
     transaction: session.id,
     parts,

@@ -266,8 +266,8 @@ export interface SessionContext {
   readonly partitions: number;
   /** The map from key ranges to partitions; absent while the cluster has none. */
   readonly map?: PartitionMap | undefined;
-  /** Whether a commit may take one round; see `CommitInput.oneRound`. */
-  readonly oneRoundCommits?: boolean;
+  /** Commits of this node have just met conflicts, so none takes one round (`CommitInput.oneRound`). */
+  readonly isContended?: boolean;
   /** The most keys that a session may write, and locks that it may hold; 0 or absent for no limit. */
   readonly maxMutations?: number;
   /** The longest wait of one request for a lock; 0 or absent if leaders keep no requests. */

@@ -154,8 +154,6 @@ export function nodeOptionsOf(
     voters,
     addresses: voters.map((id) => formatKnown(options.peers.get(id))),
     partitions: options.partitions,
-    savesTurns: true,
-    usesBackgroundLane: true,
     ...(threads === 1 ? {} : { threads }),
     ...(options.zone ? { zone: options.zone } : {}),
   };

@@ -14,12 +14,7 @@ import {
 import { sizesOf } from '../faults/storm.js';
 import { takeTurns } from '../faults/turns.js';
 import { withTrueDrift } from './leases.js';
-import {
-  WITHOUT_FEATURES,
-  type KeyValueScenario,
-  type KeyValueSettings,
-  type NodeSettings,
-} from './settings.js';
+import { WITHOUT_FEATURES, type KeyValueScenario, type NodeSettings } from './settings.js';
 
 /** Whether a seed turns no feature off. A profile or a tiny limit may still do so. */
 export const hasAllFeatures: (seed: number) => boolean = takeTurns('features', [true, true, true, false]);
@@ -68,7 +63,7 @@ const SLOWER = 3;
 /** Draws the features for a default scenario (`storm.ts`). Every profile begins with that. */
 export function withFeatures(storm: KeyValueScenario): KeyValueScenario {
   const { seed, calm } = storm;
-  const { savesTurns: _, usesBackgroundLane: __, node, ...others } = storm.settings;
+  const { node, ...others } = storm.settings;
   const values = { ...VALUES, ...periodsOf(node) };
   const off: Partial<FullTuning> = WITHOUT_FEATURES;
   const valueOf = (name: TunableName): number =>
@@ -81,8 +76,6 @@ export function withFeatures(storm: KeyValueScenario): KeyValueScenario {
     ...storm,
     settings: {
       ...others,
-      ...(hasFeature(seed, 'savesTurns') && { savesTurns: true }),
-      ...(hasFeature(seed, 'usesBackgroundLane') && { usesBackgroundLane: true }),
       node: {
         ...node,
         ...Object.fromEntries(names.map((name) => [name, valueOf(name)])),
@@ -93,15 +86,4 @@ export function withFeatures(storm: KeyValueScenario): KeyValueScenario {
     },
     calm: checksIdentity && !node.meta ? { ...calm, limitMs: SLOWER * calm.limitMs } : calm,
   });
-}
-
-/** The features of the nodes' hosts, for a profile that replaces the other settings. */
-export function hostFeaturesOf({
-  savesTurns,
-  usesBackgroundLane,
-}: KeyValueSettings): Partial<KeyValueSettings> {
-  return {
-    ...(savesTurns === true && { savesTurns }),
-    ...(usesBackgroundLane === true && { usesBackgroundLane }),
-  };
 }

@@ -27,8 +27,6 @@ export function lastingScenario(seed: number, turn: number): KeyValueScenario {
       keys: 18,
       readPercent: 40,
       specialReadPercent: 0,
-      savesTurns: true,
-      usesBackgroundLane: true,
       node: {
         ...DEFAULT_TUNING,
         meta: true,

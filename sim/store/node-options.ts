@@ -21,8 +21,6 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     ...settings.node,
     ...(settings.internalLimits && { limits: settings.internalLimits }),
     ...(settings.upgrade && { clusterVersion: settings.upgrade.from as ClusterVersion }),
-    ...(settings.savesTurns === true && { savesTurns: true }),
-    ...(settings.usesBackgroundLane === true && { usesBackgroundLane: true }),
     ...(settings.months === true && { entities: { types: [ALARM] } }),
   };
 }

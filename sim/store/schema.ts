@@ -130,15 +130,6 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'truth',
     about: 'Rounds of churn over months replace the clients, and all sizes must level off.',
   },
-  savesTurns: {
-    type: 'truth',
-    about:
-      'Hosts send acknowledgements without a turn, and keep events that change nothing for the next one.',
-  },
-  usesBackgroundLane: {
-    type: 'truth',
-    about: 'Checkpoints and separated values go to a second lane of the disk, as on a server.',
-  },
   commitStrikes: strikesShape('a shared commit', COMMIT_STEPS),
   ranges: RANGES_SHAPE,
   threads: THREADS_SHAPE,
@@ -201,8 +192,6 @@ export const keyValueRules: SystemRules = {
       'policies',
       'bitFlips',
       'months',
-      'savesTurns',
-      'usesBackgroundLane',
       'commitStrikes',
       'ranges',
       'threads',

@@ -45,13 +45,6 @@ export interface KeyValueSettings {
    * (`months/run-hooks.ts`).
    */
   readonly months?: boolean;
-  /**
-   * Whether hosts save turns of the state machine: they send acknowledgements themselves, and keep events that change nothing
-   * until the next turn. If absent, every event causes a turn.
-   */
-  readonly savesTurns?: boolean;
-  /** Whether checkpoints and separated values are written through a second queue of the disk, as on a real server. See `NodeOptions`. */
-  readonly usesBackgroundLane?: boolean;
   /** The settings of the nodes' simulated threads. If absent, every node has one thread. */
   readonly threads?: ThreadSettings;
   /** Whether the nodes host entities and workflows, which have clients of their own. */
@@ -136,7 +129,6 @@ export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 /** The values that turn the optional features of a node off. Every scenario names these settings. */
 export const WITHOUT_FEATURES = {
   hotRevisions: MAX_HISTORY,
-  oneRoundCommits: 0,
   scriptLockWaitMs: 0,
   maxJoinedWrites: 1,
   versionsPerBlock: 0,

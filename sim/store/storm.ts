@@ -129,8 +129,6 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
       specialReadPercent: pick('special reads', [0, 50, 50, 90]),
       ...servicesOf(seed),
       ...transactions,
-      ...(pick('saves turns', [false, true, true, true]) && { savesTurns: true }),
-      ...(pick('background lane', [false, true, true, true]) && { usesBackgroundLane: true }),
       node: {
         ...WITHOUT_FEATURES,
         heartbeatIntervalMs,

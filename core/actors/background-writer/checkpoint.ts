@@ -220,7 +220,7 @@ function goOn(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void
 const BYTES_PER_WRITE = 1 << 10;
 
 function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void {
-  const { snapshotChunkBytes, usesBackgroundLane = false } = turn.options;
+  const { snapshotChunkBytes } = turn.options;
   const { group, state, number, chunks } = writing;
   const writes = writesApplied(groupView(turn, group).partition);
   const budget = turn.limits.checkpointBytesPerTurn + BYTES_PER_WRITE * (writes - (writing.writes ?? writes));
@@ -235,14 +235,11 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
   };
   const { bytes, next } = encodeChunk(state, writing.next, maxBytes, weigh);
   for (const index of unwritten) writeValue(turn, own, group, index);
-  const put = putChunk(group, number, chunks, bytes);
-  store(turn, usesBackgroundLane ? { ...put, inBackground: true } : put);
+  store(turn, { ...putChunk(group, number, chunks, bytes), inBackground: true });
   const digest = mixBytes(writing.digest, bytes);
   const { write } = turn;
   const written = { ...writing, chunks: chunks + 1, digest, next, write, writes };
-  // Without the disk's background lane, the last chunk and the record that makes the snapshot valid can go into the same write.
-  if (next.in === 'end' && !usesBackgroundLane) complete(turn, own, written);
-  else own.writing = listWith(own.writing, written);
+  own.writing = listWith(own.writing, written);
 }
 
 /**

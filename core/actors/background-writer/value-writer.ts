@@ -231,7 +231,7 @@ export function writeValue(turn: Turn, own: BackgroundWriter, group: GroupId, in
   // Values stay in memory until they are durable. If the disk's background lane is too far behind, write the value with the log
   // instead. That slows clients down, and bounds the memory.
   const isBehind = openStore(own).heldBytes - bytes.length > 2 * turn.memory.maxValueBytesInMemory;
-  store(turn, turn.options.usesBackgroundLane === true && !isBehind ? { ...put, inBackground: true } : put);
+  store(turn, isBehind ? put : { ...put, inBackground: true });
   own.valuesWritten = added(own.valuesWritten, { group, generation, index });
   openStore(own).unwrittenBytes -= bytes.length;
   changeValues(own, group, (values) => {

@@ -132,7 +132,7 @@ export function step(
     now: turn.now,
     partitions: turn.options.partitions,
     map: mapVersion(map) === 0 ? undefined : map,
-    oneRoundCommits: turn.options.oneRoundCommits === 1 && turn.now.monotonic >= (own.contendedUntil ?? 0),
+    isContended: turn.now.monotonic < (own.contendedUntil ?? 0),
     limits: turn.limits,
     longestWaitMs: longestWaitMs(turn),
     maxMutations: turn.options.maxTransactionMutations,

@@ -271,7 +271,7 @@ export function noteProgress(
   const { heartbeatIntervalMs, electionTimeoutMs } = turn.options;
   const progress = state.progress + written;
   // Align the report of progress with the next heartbeat, so that it needs no turn and no network frame of its own.
-  const earlierMs = turn.options.savesTurns === true ? turn.now.monotonic % heartbeatIntervalMs : 0;
+  const earlierMs = turn.now.monotonic % heartbeatIntervalMs;
   const tellAt = state.tellAt ?? inMs(heartbeatIntervalMs - earlierMs);
   const commitAt = committing.length === 0 ? undefined : (state.commitAt ?? inMs(electionTimeoutMs));
   own.state = withFields(state, { progress, committing, tellAt, commitAt });

@@ -203,7 +203,7 @@ export function closeMain(
     behind = fifoPop(behind);
     postTo(own, joined.thread).background = joined.write;
   }
-  if (turn.options.usesBackgroundLane === true) state.backgroundWrites = behind;
+  state.backgroundWrites = behind;
   const { outbox } = turn;
   if (outbox.replies.some(({ token }) => isOfWorker(token)))
     outbox.replies = passReplies(own, outbox.replies);

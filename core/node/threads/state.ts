@@ -24,7 +24,7 @@ export interface Threads {
   readonly workers: RadixArray<WorkerView>;
   /** Writes of workers that are not durable yet, each with the write of the main thread that holds it. */
   readonly writes: Fifo<JoinedWrite>;
-  /** Writes of workers whose Puts with `inBackground` may not be durable; absent without the background lane. */
+  /** Writes of workers whose Puts with `inBackground` may not be durable. */
   readonly backgroundWrites?: Fifo<JoinedWrite>;
   /** The groups that a worker was asked to hand back, each with the messages that wait for its arrival. */
   readonly returning: RadixArray<Fifo<ActorMessage>>;

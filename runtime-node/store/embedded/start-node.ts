@@ -249,7 +249,6 @@ function nodeOptionsOf({
     voters: [nodeId(NODE)],
     addresses: [''],
     partitions,
-    usesBackgroundLane: true,
   });
 }
 

@@ -1,8 +1,9 @@
-/** Converts the settings of the store's scenarios of releases 0.1.0 to 0.7.0. */
+/** Converts the settings of the store's scenarios of releases 0.1.0 to 0.8.0. */
 
 import { DEFAULT_TUNING, type FullTuning, type TunableName } from '../../../core/settings/tuning.js';
 import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
 import {
+  isStored,
   withAbsentFields,
   withConverted,
   withoutFields,
@@ -12,7 +13,6 @@ import {
 /** A scenario that is older than a feature lacks its setting. These values turn the feature off. */
 const BEFORE_FEATURES: Partial<FullTuning> = {
   hotRevisions: 16,
-  oneRoundCommits: 0,
   scriptLockWaitMs: 0,
   maxJoinedWrites: 1,
   versionsPerBlock: 0,
@@ -48,8 +48,16 @@ const FOR_ABSENT: Stored = {
   ...Object.fromEntries(LATER_LIMITS.map((name) => [name, DEFAULT_TUNING[name]])),
 };
 
-/** Switches of releases up to 0.7.0. A node always does what they turned on. */
-const SWITCHES = ['shortCommits', 'detectLostLocks', 'namesItsRun', 'checksReplicas'];
+/** Switches of releases up to 0.8.0. A node always does what they turned on. */
+const SWITCHES = [
+  'shortCommits',
+  'detectLostLocks',
+  'namesItsRun',
+  'checksReplicas',
+  'oneRoundCommits',
+  'savesTurns',
+  'usesBackgroundLane',
+];
 
 /** Up to release 0.7.0, the value 0 turned these safeguards off. They get the defaults. */
 const SAFEGUARDS: readonly TunableName[] = [
@@ -62,9 +70,17 @@ const SAFEGUARDS: readonly TunableName[] = [
 ];
 
 export function migrateStoreScenario(scenario: Stored): Stored {
-  return withConverted(scenario, 'settings', (settings) =>
-    withConverted(withConverted(settings, 'node', migrateNodeSettings), 'upgrade', migrateUpgrade),
-  );
+  return withConverted(scenario, 'settings', (stored) => {
+    const settings = withoutFields(withShortCommits(stored), SWITCHES);
+    return withConverted(withConverted(settings, 'node', migrateNodeSettings), 'upgrade', migrateUpgrade);
+  });
+}
+
+/** A scenario that had turned one-round commits off gets a limit that no such commit fits. */
+function withShortCommits(settings: Stored): Stored {
+  const { node, internalLimits = {} } = settings;
+  if (!isStored(node) || node['oneRoundCommits'] !== 0 || !isStored(internalLimits)) return settings;
+  return { ...settings, internalLimits: { ...internalLimits, oneRoundParts: 1 } };
 }
 
 /** Also for the options in the recording of a real node. */

@@ -134,8 +134,7 @@ function scenarioOf({ nodes }: NodeBound): KeyValueScenario {
   const calm = profileScenario('calm', 0);
   const workload = { ...calm.workload, clients: 0 };
   const { partitions, ...node } = NODE;
-  const { savesTurns: _, usesBackgroundLane: __, ...settings } = calm.settings;
-  return { ...calm, nodes, settings: { ...settings, partitions, node }, workload };
+  return { ...calm, nodes, settings: { ...calm.settings, partitions, node }, workload };
 }
 
 function viewOf(stored: readonly StoredRecord<Stored>[]): DurableView {

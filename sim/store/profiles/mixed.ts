@@ -6,7 +6,6 @@
 import { changesMembers, type Fault } from '../../scenario/fault.js';
 import { drawFaults, sizesOf } from '../../faults/storm.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
-import { hostFeaturesOf } from '../features.js';
 import { destroys, movedTo } from '../run-length.js';
 import type { KeyValueScenario, NodeSettings } from '../settings.js';
 import { swapsDisks } from '../storm.js';
@@ -24,7 +23,6 @@ export function mixFeatures(storm: KeyValueScenario): KeyValueScenario {
     nodes: sizesOf(seed)('mixed nodes', [3, 4]),
     spares: 2,
     settings: {
-      ...hostFeaturesOf(storm.settings),
       partitions: 2,
       keys: 2,
       readPercent: 40,

@@ -9,7 +9,7 @@ import { RANGE_STEPS, REPLICA_STEPS } from '../check/range-rules.js';
 import type { KeyValueScenario, KeyValueSettings, NodeSettings } from '../settings.js';
 import { accountKey, ACCOUNTS, listKey, registerKey } from '../transactions/programs.js';
 import { drawBetween, drawOne, streamOf } from '../../world/chance.js';
-import { defaultOrOff, hostFeaturesOf } from '../features.js';
+import { defaultOrOff } from '../features.js';
 import { destroys } from '../run-length.js';
 import { swapsDisks } from '../storm.js';
 import type { Strike } from '../strike-settings.js';
@@ -195,7 +195,6 @@ function shortStorm(storm: KeyValueScenario, work: Work, nodes: number, spares: 
     nodes,
     spares,
     settings: {
-      ...hostFeaturesOf(settings),
       keys,
       readPercent,
       specialReadPercent,

@@ -45,7 +45,7 @@ export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
 /** Only in bursts do many transactions share a commit. They take much time, so only scenarios with transactions get them. */
 export function withBursts(scenario: KeyValueScenario): KeyValueScenario {
   const { transactions, partitions, node, sideClients = [] } = scenario.settings;
-  const mayShare = partitions > 1 && node.oneRoundCommits === 1 && node.maxJoinedWrites > 1;
+  const mayShare = partitions > 1 && node.maxJoinedWrites > 1;
   const isNeeded = transactions !== undefined && mayShare && !sideClients.includes('bursts');
   return isNeeded ? addSideClients(scenario, ['bursts']) : scenario;
 }

@@ -12,7 +12,6 @@ type Change = (storm: KeyValueScenario) => KeyValueScenario;
 
 /** The settings with which sessions and scripts commit in one round. */
 export const ONE_ROUND: Partial<NodeSettings> = {
-  oneRoundCommits: 1,
   // Only scripts without a session leave their settling for later.
   maxJoinedWrites: 4,
   maxConcurrentScripts: 0,

@@ -151,10 +151,8 @@ export function hurry(storm: KeyValueScenario): KeyValueScenario {
 /** Every commit that can be short is, and none takes one round. */
 export function shortenCommits(scenario: KeyValueScenario): KeyValueScenario {
   const { settings } = scenario;
-  return {
-    ...scenario,
-    settings: { ...settings, node: { ...settings.node, oneRoundCommits: 0 } },
-  };
+  const internalLimits = { ...settings.internalLimits, oneRoundParts: 1 };
+  return { ...scenario, settings: { ...settings, internalLimits } };
 }
 
 /** If the scenario has transactions, makes some of them yield their locks to other writers. */

@@ -9,7 +9,7 @@ import { isInBackground } from '../../../core/wal/write-order.js';
 import { ask, newToken } from './kept-apart.js';
 import { effectsOf, set, startReadyNode, type TestNode } from './support.js';
 
-const LANE = { partitions: 1, usesBackgroundLane: true };
+const LANE = { partitions: 1 };
 const CHECKPOINTS = { ...LANE, snapshotEveryEntries: 10, snapshotPercentOfRecords: 0 };
 
 /** Writes `count` keys while the background lane stays at one write. Returns the answers' codes, and all that was stored. */

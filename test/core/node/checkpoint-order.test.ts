@@ -10,7 +10,6 @@ it('a partition gets a checkpoint, although another one is always due before it'
     snapshotEveryEntries: 1,
     snapshotPercentOfRecords: 0,
     retryWindow: 1_000,
-    usesBackgroundLane: true,
   });
 
   for (let round = 0; round < 30; round += 1) {

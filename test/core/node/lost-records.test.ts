@@ -8,7 +8,7 @@ import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 import { Driver, keyIn } from './driver.js';
 import { carries, Ranged } from './ranging.js';
-import { get, set, textOf, type InFlight, type TestCluster } from './support.js';
+import { limited, get, set, textOf, type InFlight, type TestCluster } from './support.js';
 
 const [A, B] = [keyIn(1), keyIn(2)];
 const WINDOW = 16;
@@ -45,12 +45,12 @@ function startThree(options: Partial<NodeOptions>) {
   return { driver, cluster, node, passWindow, hearsNothing };
 }
 
-it.each([1, 0])(
-  'a commit that all have forgotten is unknown at once (oneRoundCommits %i)',
-  (oneRoundCommits) => {
-    const { cluster, node, passWindow } = startThree({ oneRoundCommits, intentGraceMs: 100 });
+it.each([16, 1])(
+  'a commit that all have forgotten is unknown at once (oneRoundParts %i)',
+  (oneRoundParts) => {
+    const { cluster, node, passWindow } = startThree({ ...limited({ oneRoundParts }), intentGraceMs: 100 });
     const missesAnchor = ({ to, message }: InFlight) =>
-      to !== node || message.type !== 'ForwardAnswer' || (oneRoundCommits === 0 && message.group === 1);
+      to !== node || message.type !== 'ForwardAnswer' || (oneRoundParts === 1 && message.group === 1);
     const answer = start(cluster, node);
     cluster.pass(900, missesAnchor);
     for (const group of [1, 2]) passWindow(group, missesAnchor);

@@ -6,7 +6,7 @@ import { utf8Bytes } from '../../../core/data/utf8.js';
 import type { RunAnswer } from '../../../core/transactions/calls.js';
 import { Driver, keyIn } from './driver.js';
 import { commandsAfter, operationsOf } from './operations.js';
-import { get, groupOf, revisionOf, set, textOf, type InFlight } from './support.js';
+import { limited, get, groupOf, revisionOf, set, textOf, type InFlight } from './support.js';
 
 const [A, B, C] = [keyIn(1), keyIn(2), keyIn(3)];
 let lastToken = 1_000_000;
@@ -135,7 +135,7 @@ it('a commit is not earlier than a change that the script has read', () => {
 it.each([C, `${A}/c`])(
   'a script that only sets keys waits for a write intent, without a session: %s',
   (other) => {
-    const driver = new Driver(3, { oneRoundCommits: 0 });
+    const driver = new Driver(3, limited({ oneRoundParts: 1 }));
     const node = otherThan(followerOf(driver, 2));
     let second: () => RunAnswer | undefined = () => undefined;
 
@@ -164,7 +164,7 @@ it('two scripts that meet the write intents of each other both commit', () => {
 });
 
 it('nobody asks for the decision of a young transaction that is only in the way of another', () => {
-  const driver = new Driver(3, { oneRoundCommits: 0 });
+  const driver = new Driver(3, limited({ oneRoundParts: 1 }));
   const asked: InFlight[] = [];
   const isNoCommit = (one: InFlight) => {
     if (forwards('GetDecision', 2)(one)) asked.push(one);
@@ -183,7 +183,7 @@ it('nobody asks for the decision of a young transaction that is only in the way 
 });
 
 it('a script goes on in a session when a write intent stays', () => {
-  const driver = new Driver(3, { oneRoundCommits: 0 });
+  const driver = new Driver(3, limited({ oneRoundParts: 1 }));
   const node = followerOf(driver, 2);
   start(driver, node, `set "${A}" "1" set "${B}" "1"`);
   const isNoCommit = (one: InFlight) => !forwards('CommitAtOnce', 2)(one);

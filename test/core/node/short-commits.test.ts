@@ -4,11 +4,11 @@ import { utf8Bytes } from '../../../core/data/utf8.js';
 import { SessionCode, type RunAnswer } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, put } from './driver.js';
 import { commandsAfter } from './operations.js';
-import { get, groupOf, set, textOf, type InFlight } from './support.js';
+import { limited, get, groupOf, set, textOf, type InFlight } from './support.js';
 
 const [A, B] = [keyIn(1), keyIn(2)];
 const BOTH = `set "${A}" "a" set "${B}" "b"`;
-const SHORT = { oneRoundCommits: 0, scriptLockWaitMs: 0 };
+const SHORT = { ...limited({ oneRoundParts: 1 }), scriptLockWaitMs: 0 };
 let token = 1_000_000;
 
 /** Gives the answer, once there is one. */

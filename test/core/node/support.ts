@@ -131,9 +131,13 @@ export function startNode(setup: NodeSetup = {}): TestNode {
   const said = new Map<number, TransactionAnswer>();
   let underWay: Effect<'Persist'>[] = [];
   let reading: Effect<'Read'>[] = [];
+  /** Messages that wait for a write (`Send.after`). */
+  let held: Effect<'Send'>[] = [];
   let turns = 0;
   let timerAt = Number.POSITIVE_INFINITY;
 
+  const isHeld = (effect: NodeEffect): effect is Effect<'Send'> =>
+    effect.type === 'Send' && underWay.some(({ write }) => write <= (effect.after ?? 0));
   const clocks = () => ({ monotonic: monotonicMs(node.now), wall: wallMs(node.wall) });
   const note = (effects: readonly HostEffect<NodeMessage, NodeAnswer, Stored>[]): void => {
     for (const effect of effects) {
@@ -188,7 +192,8 @@ export function startNode(setup: NodeSetup = {}): TestNode {
       );
       state = step.state;
       note(step.effects);
-      return step.effects;
+      held.push(...step.effects.filter(isHeld));
+      return step.effects.filter((effect) => !held.includes(effect as never));
     },
     complete(through, background) {
       const last = underWay[underWay.length - 1];
@@ -196,7 +201,14 @@ export function startNode(setup: NodeSetup = {}): TestNode {
       const write = through ?? last.write;
       for (const persist of underWay.filter((one) => one.write <= write)) applyChanges(disk, persist.changes);
       underWay = underWay.filter((persist) => persist.write > write);
-      return node.turn({ type: 'WriteCompleted', write, ...(background !== undefined && { background }) });
+      const released = held.filter((send) => !isHeld(send));
+      held = held.filter(isHeld);
+      const completed = {
+        type: 'WriteCompleted',
+        write,
+        ...(background !== undefined && { background }),
+      } as const;
+      return [...released, ...node.turn(completed)];
     },
     answerReads() {
       const answered = reading.map(({ read, key }): NodeEvent => {

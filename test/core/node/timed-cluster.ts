@@ -45,8 +45,7 @@ export function startTimedCluster(settings: Partial<NodeOptions> = {}): TimedClu
   };
 
   function startNode(node: (typeof voters)[number]): { happen(event: NodeEvent): void; state(): NodeState } {
-    const asServer = { checksIdentity: true, savesTurns: true, usesBackgroundLane: true };
-    const machine = createNode({ ...DEFAULT_NODE_OPTIONS, ...asServer, voters, node, ...settings });
+    const machine = createNode({ ...DEFAULT_NODE_OPTIONS, checksIdentity: true, voters, node, ...settings });
     const started = machine.start({ ...inputs(node), incarnation: `run${node}`, stored: [] });
     const own = {
       state: started.state,

@@ -8,7 +8,7 @@ import { type RunAnswer, SessionCode, type SessionOperation } from '../../../cor
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { Driver, keyIn, put } from './driver.js';
 import { call, setFor } from './operations.js';
-import { get, textOf, type InFlight } from './support.js';
+import { limited, get, textOf, type InFlight } from './support.js';
 
 const HOUR_MS = 3_600_000;
 const KEY = 'x/a';
@@ -68,7 +68,7 @@ describe.each(cases)('after $read, a $locking transaction that $end (ephemeral: 
 it.each([
   ['in one partition', {}, []],
   ['in one round', {}, [ELSEWHERE]],
-  ['that is short', { oneRoundCommits: 0 }, [ELSEWHERE]],
+  ['that is short', limited({ oneRoundParts: 1 }), [ELSEWHERE]],
   ['that is long', {}, [ELSEWHERE, keyIn(3)]],
 ] as const)('a commit %s does not overwrite an extension', (_, options, others) => {
   const driver = new Driver(1, options);

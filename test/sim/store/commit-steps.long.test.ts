@@ -18,7 +18,7 @@ const DOWN_MS = 1_500;
 const SETTLED_AFTER_MS = 150;
 
 /** A few transactions, one after another, and no faults. */
-function commits(seed: number, oneRoundCommits: number, operationsPerClient: number): KeyValueScenario {
+function commits(seed: number, oneRoundParts: number, operationsPerClient: number): KeyValueScenario {
   const scenario = scenarioOf('line', seed) as KeyValueScenario;
   const { settings, workload, calm } = scenario;
   return {
@@ -26,7 +26,7 @@ function commits(seed: number, oneRoundCommits: number, operationsPerClient: num
     nodes: 3,
     settings: {
       ...settings,
-      node: { ...settings.node, oneRoundCommits },
+      internalLimits: { oneRoundParts },
       partitions: 3,
       readPercent: 0,
       services: 0,
@@ -73,12 +73,12 @@ function timesOfSteps(scenario: KeyValueScenario): readonly number[] {
 
 describe('commits over several partitions', () => {
   it.each([
-    [8, 0, 4, ['a transaction without a coordinator was aborted']],
-    [14, 0, 4, ['a transaction without a coordinator was aborted']],
+    [8, 1, 4, ['a transaction without a coordinator was aborted']],
+    [14, 1, 4, ['a transaction without a coordinator was aborted']],
     // In a commit of one round, the votes decide.
-    [5, 1, 10, ['a resolver counted the votes: Abort', 'a resolver counted the votes: Commit']],
-  ])('outlive each node at every step (seed %i)', (seed, oneRoundCommits, operations, decisions) => {
-    const scenario = commits(seed, oneRoundCommits, operations);
+    [5, 16, 10, ['a resolver counted the votes: Abort', 'a resolver counted the votes: Commit']],
+  ])('outlive each node at every step (seed %i)', (seed, oneRoundParts, operations, decisions) => {
+    const scenario = commits(seed, oneRoundParts, operations);
     const times = timesOfSteps(scenario);
     const reached = new Set<string>();
     const failures: string[] = [];

@@ -57,7 +57,7 @@ describe('the features of a server', () => {
   });
 
   it('are each off in some seeds, if settings or hosts can turn them off', () => {
-    const optional = [...Object.keys(WITHOUT_FEATURES), 'checksIdentity', 'savesTurns', 'usesBackgroundLane'];
+    const optional = [...Object.keys(WITHOUT_FEATURES), 'checksIdentity'];
 
     expect(LACKED.slice(0, 100).flat()).toEqual(expect.arrayContaining([...optional, 'clusterVersion']));
   });

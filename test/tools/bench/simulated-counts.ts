@@ -56,8 +56,7 @@ type Options = Partial<ThreadedNodeOptions>;
 
 /** A node as a server makes it. */
 export function simulatedNode(node: NodeId, options: Options): NodeMachine {
-  const asServer = { checksIdentity: true, savesTurns: true, usesBackgroundLane: true };
-  return createNode({ ...DEFAULT_NODE_OPTIONS, ...asServer, node, voters: VOTERS, ...options });
+  return createNode({ ...DEFAULT_NODE_OPTIONS, checksIdentity: true, node, voters: VOTERS, ...options });
 }
 
 const ignore = (): void => undefined;

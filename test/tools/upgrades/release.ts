@@ -56,8 +56,11 @@ function reaches({ newestVersion }: Release, message: NodeMessage): boolean {
 
 /** A node of the release. All that it gets and gives goes through bytes, which one version writes and the other reads. */
 export function releaseNode(release: Release, options: NodeOptions): NodeMachine {
-  // The servers of the release set this option.
-  const machine = release.createNode({ ...options, ...{ namesItsRun: true } });
+  // The servers of the release set these options.
+  const machine = release.createNode({
+    ...options,
+    ...{ namesItsRun: true, savesTurns: true, usesBackgroundLane: true },
+  });
   const toRelease = (stored: Stored): Stored =>
     readable(release.decodeStored(encodeStored(stored)), 'the release');
 

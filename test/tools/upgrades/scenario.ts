@@ -72,8 +72,6 @@ export function upgradeScenario(seed: number, release: number): UpgradeScenario 
     meta: true,
     checksIdentity: true,
     appendFallbackMs: pick('append fallback', [0, 20]),
-    // All that a node must leave out until the upgrade is finalized.
-    oneRoundCommits: 1,
     hotRevisions: 1,
     maxKeyBytesInMemory: pick('key memory after the upgrade', [0, 3_000, 1 << 20]),
   };

@@ -215,7 +215,6 @@ function step(
   const context = {
     now,
     partitions: 2,
-    oneRoundCommits: true,
     appliedOf: (group: GroupId) => (world.partitions[group - 1] as PartitionState).applied,
   };
   const { state, effects } = stepSession(known.session, input, context);

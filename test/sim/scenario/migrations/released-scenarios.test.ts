@@ -65,3 +65,12 @@ it.each([ALL_PROFILES, ...profileNames])('a scenario of the profile %s needs no 
     expect(migrateScenario(scenario, keyValueRules)).toBe(scenario);
   }
 });
+
+it('a scenario that had turned one-round commits off still has none', () => {
+  const today = scenarioOf('storm', 1);
+  const node = { ...today.settings.node, oneRoundCommits: 0 };
+
+  const scenario = opened({ ...today, settings: { ...today.settings, savesTurns: true, node } });
+
+  expect(scenario.settings).toEqual({ ...today.settings, internalLimits: { oneRoundParts: 1 } });
+});

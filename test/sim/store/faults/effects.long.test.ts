@@ -10,8 +10,6 @@ function quiet(seed: number): KeyValueScenario {
   const storm = stormScenario(seed);
   return {
     ...storm,
-    // Otherwise hosts delay some messages and events on purpose.
-    settings: { ...storm.settings, savesTurns: false },
     network: {
       ...storm.network,
       slowChance: 0,

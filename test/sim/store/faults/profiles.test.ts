@@ -31,7 +31,7 @@ describe('a profile', () => {
       ...storm,
       settings: expect.objectContaining({
         ...settings,
-        node: expect.objectContaining({ oneRoundCommits: 1 }),
+        node: expect.objectContaining({ hotRevisions: expect.toBeOneOf([1, 3]) }),
       }),
       calm: { ...calm, limitMs: expect.any(Number) },
     });

@@ -47,11 +47,4 @@ export const APPEND_QUORUM: Readonly<Record<string, readonly Bug[]>> = {
     ),
     bug('spared-beyond-bits', 'followers share a bit', edit(QUORUM, 'peers.length > MAX_PEERS || ', '')),
   ],
-  'test/core/node/values.test.ts': [
-    bug(
-      'spared-on-any-host',
-      'a commit needs a timer on a host that saves no turns',
-      edit('core/settings/options.ts', 'full.savesTurns !== true || ', ''),
-    ),
-  ],
 };
