@@ -205,7 +205,7 @@ describe('a backup of key ranges', () => {
     const refusal = (from: string, to: string) =>
       refusalOf(() => parseManifest(manifest.id, text.replace(from, to), undefined));
 
-    expect(JSON.parse(text)).toMatchObject({ format: 9, keySpaces: [{ name: 's', splitKeys: ['s/5'] }] });
+    expect(JSON.parse(text)).toMatchObject({ format: 10, keySpaces: [{ name: 's', splitKeys: ['s/5'] }] });
     expect(parseManifest(manifest.id, text, undefined)).toEqual(manifest);
     expect(refusal('"s/5"', '"s/6"')).toContain('checksum does not match');
     expect(refusal('"format": 9', '"format": 1')).toContain('checksum does not match');

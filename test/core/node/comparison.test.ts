@@ -16,6 +16,8 @@ const FEW_ENTRIES = {
   snapshotPercentOfRecords: 0,
   keepEntries: 0,
   maxKeepEntries: 0,
+  // A spared follower would need a snapshot, and its digest would then not count.
+  appendFallbackMs: 0,
 };
 
 const noCopies: Filter = ({ message }) => !/CopyAsk/.test(message.type);

@@ -255,7 +255,7 @@ describe('nothing is released before it is durable', () => {
 
     const released = follower.complete();
 
-    expect(effectsOf(released, 'Send')).toMatchObject([{ messages: [{}, {}] }]);
+    expect(effectsOf(released, 'Send').flatMap(({ messages }) => messages)).toHaveLength(2);
   });
 
   it('a write that was never issued cannot be durable', () => {
@@ -760,6 +760,8 @@ describe('snapshots', () => {
       node.turn({ type: 'RequestReceived', token: i, request: set(`k${i % 3}`, `${i}`) });
       node.complete();
     }
+
+    while (node.underWay.length > 0) node.complete();
 
     expect(node.group().snapshotIndex).toBeGreaterThan(185);
     expect(node.stored.length).toBeLessThan(20);

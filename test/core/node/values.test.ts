@@ -519,7 +519,7 @@ describe('a snapshot for a follower', () => {
   });
 
   it('turns back reads that wait for values before it, which are then looked for where it put them', () => {
-    const cluster = startReadyCluster(3, SMALL);
+    const cluster = startReadyCluster(3, { ...SMALL, appendFallbackMs: 0 });
     const leader = cluster.leader();
     const id = cluster.ids.find((one) => one !== leader.id) as number;
     const follower = cluster.node(id);

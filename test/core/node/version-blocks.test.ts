@@ -188,6 +188,7 @@ describe('a block', () => {
 
     node.complete();
     node.answerReads();
+    node.complete();
 
     expect(node.underWay.map(({ changes }) => changes.some(isSnapshot))).toEqual([true]);
     pass(node, 1_000);

@@ -91,6 +91,8 @@ export function happen(world: World, id: TransactionId, input: SessionInput): re
   const context = {
     now: clocks(world),
     partitions: world.partitions,
+    // This world has no coordinator, which would run a commit of one round.
+    isContended: true,
     appliedOf: (group: GroupId) => (world.states[group - 1] as PartitionState).applied,
   };
   const { state, effects } = pureStep(

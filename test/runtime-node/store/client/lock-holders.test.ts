@@ -13,12 +13,9 @@ const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 const take = (locks: Locks, expiresMs: number) => locks.acquire('job', { owner: 'ada', expiresMs });
 const isHeld = async (locks: Locks) => (await locks.info('job')) !== undefined;
 
-describe.each([
-  ['with claims', false],
-  ['while the upgrade is pending', true],
-])('the handles of one client, %s', (_, isPending) => {
+describe('the handles of one client', () => {
   it('a second acquisition gets the lease that it counts', async () => {
-    const locks = lockPartition(isPending).client();
+    const locks = lockPartition().client();
     const first = await take(locks, 1_000);
 
     const second = await take(locks, 60_000);
@@ -32,7 +29,7 @@ describe.each([
   });
 
   it('a nested block neither shortens nor frees the outer lock', async () => {
-    const locks = lockPartition(isPending).client();
+    const locks = lockPartition().client();
     const outer = await take(locks, 60_000);
 
     const inner = await take(locks, 1_000);
@@ -45,7 +42,7 @@ describe.each([
   });
 
   it('a shorter extension counts although its answer is lost', async () => {
-    const { client, fates } = lockPartition(isPending);
+    const { client, fates } = lockPartition();
     const lock = await take(client(), 60_000);
 
     fates.push('answer lost');
@@ -55,7 +52,7 @@ describe.each([
   });
 
   it('a failed extension does not shorten a later one', async () => {
-    const { client, fates, late } = lockPartition(isPending);
+    const { client, fates, late } = lockPartition();
     const lock = await take(client(), 60_000);
     fates.push('held back');
     await failureOf(lock.extend(1_000));
@@ -68,7 +65,7 @@ describe.each([
   });
 
   it('a failed release by name does not free a later grant', async () => {
-    const { client, fates, late } = lockPartition(isPending);
+    const { client, fates, late } = lockPartition();
     const locks = client();
     const first = await take(locks, 1_000);
     fates.push('held back');
@@ -83,7 +80,7 @@ describe.each([
   });
 
   it('a failed acquisition with a generated owner does not take the lock later', async () => {
-    const { client, fates, late } = lockPartition(isPending);
+    const { client, fates, late } = lockPartition();
     fates.push('held back');
     await failureOf(client().acquire('job', { expiresMs: 60_000 }));
     await pass(1);
@@ -94,7 +91,7 @@ describe.each([
   });
 
   it('a lease that ends before its answer comes is asked for again', async () => {
-    const { client, fates } = lockPartition(isPending);
+    const { client, fates } = lockPartition();
     fates.push({ answeredAfterMs: 5_000 });
 
     const acquired = take(client(), 1_000);
@@ -104,7 +101,7 @@ describe.each([
   });
 
   it('a lease that is shorter than every round trip is granted with that time added', async () => {
-    const { client, fates } = lockPartition(isPending);
+    const { client, fates } = lockPartition();
     fates.push(...Array.from({ length: 3 }, () => ({ answeredAfterMs: 50 })));
 
     const leftMs = take(client(), 10).then((lock) => lock.leftMs());
@@ -114,7 +111,7 @@ describe.each([
   });
 
   it('an acquisition fails if every answer comes too late', async () => {
-    const { client, fates } = lockPartition(isPending);
+    const { client, fates } = lockPartition();
     fates.push(...[20, 40, 200, 600].map((answeredAfterMs) => ({ answeredAfterMs })));
 
     const failure = failureOf(take(client(), 10));
@@ -124,7 +121,7 @@ describe.each([
   });
 
   it('acquireOrThrow throws if the lock is busy', async () => {
-    const locks = lockPartition(isPending).client();
+    const locks = lockPartition().client();
 
     const lock = await locks.acquireOrThrow('job', { expiresMs: 1_000 });
     const error = await failureOf(locks.acquireOrThrow('job', { expiresMs: 1_000 }));
@@ -135,7 +132,7 @@ describe.each([
 
 describe('two clients with one owner name', () => {
   it('the later one takes over, and the earlier one keeps its lease', async () => {
-    const { client } = lockPartition(false);
+    const { client } = lockPartition();
     const earlier = await take(client(), 60_000);
 
     const later = await take(client(), 1_000);
@@ -149,7 +146,7 @@ describe('two clients with one owner name', () => {
   });
 
   it('the earlier one can neither extend nor free the lock', async () => {
-    const { client } = lockPartition(false);
+    const { client } = lockPartition();
     const earlier = await take(client(), 1_000);
     await take(client(), 60_000);
 
@@ -158,13 +155,6 @@ describe('two clients with one owner name', () => {
     await pass(59_000);
 
     expect(await isHeld(client())).toBe(true);
-  });
-
-  it('the later one finds the lock busy while the upgrade is pending', async () => {
-    const { client } = lockPartition(true);
-    await take(client(), 1_000);
-
-    expect((await take(client(), 60_000)).isAcquired).toBe(false);
   });
 });
 
@@ -177,11 +167,11 @@ const STEP = fc.record({
 });
 
 it.each([
-  ['three clients with one owner name', false, 3],
-  ['one client while the upgrade is pending', true, 1],
-])('the partition holds the lock for every live handle of %s', async (_, isPending, count) => {
+  ['three clients with one owner name', 3],
+  ['one client', 1],
+])('the partition holds the lock for every live handle of %s', async (_, count) => {
   const property = fc.asyncProperty(fc.array(STEP, { minLength: 10, maxLength: 40 }), async (steps) => {
-    const { client, fates, late } = lockPartition(isPending);
+    const { client, fates, late } = lockPartition();
     const clients = Array.from({ length: count }, client);
     const handles: Lock[] = [];
     const begin = (call: Promise<unknown> | undefined): void =>

@@ -29,8 +29,7 @@ export interface LockPartition {
   readonly late: (() => void)[];
 }
 
-/** @param isPending whether acquisitions lose their claims, as before an upgrade is finalized. */
-export function lockPartition(isPending: boolean): LockPartition {
+export function lockPartition(): LockPartition {
   const partition = emptyPartition();
   const fates: Fate[] = [];
   const late: (() => void)[] = [];
@@ -50,9 +49,8 @@ export function lockPartition(isPending: boolean): LockPartition {
   }
 
   function execute(ask: LockOperation, id: OperationId | undefined): LockOutcome {
-    const { claim: _, ...plain } = { claim: 0, ...ask };
     const requestId = id && { requestId: `${id.high}:${id.low}` };
-    const { outcome } = partition.apply(isPending ? plain : ask, { ...requestId });
+    const { outcome } = partition.apply(ask, { ...requestId });
     watchLease(ask.resource);
     return outcome;
   }

@@ -36,14 +36,6 @@ describe('acquiring a lock', () => {
     expect(node.asked[0]?.body).toMatchObject({ owner: 'AP8=', durability: 0 });
   });
 
-  it('confirms the lease of a named owner, if the node does not say what it has granted', async () => {
-    const node = await fakeNode(LOCKED, EXTENDED);
-
-    const lock = await clientOf([node.endpoint]).locks.acquire('a', { expiresMs: 60_000, owner: 'me' });
-
-    expect([lock.signal.aborted, node.asked[1]?.path]).toEqual([false, '/v1/locks/try-extend']);
-  });
-
   it('does not count the time of attempts that an overloaded node has refused', async () => {
     const refusals = Array.from({ length: 8 }, () => ({ ...MUST_RETRY, retryAfterMs: 200 }));
     const node = await fakeNode(...refusals, LOCKED);
