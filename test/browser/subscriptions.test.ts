@@ -9,7 +9,7 @@ import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { createRealCluster, MAIN } from '../integration/real-cluster.js';
 import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { untilLevel } from '../upgrades/level.js';
-import { releaseProgram } from '../upgrades/release.js';
+import { NEWEST_RELEASE, releaseProgram } from '../upgrades/release.js';
 import { launch } from './driving.js';
 
 const NODES = [1, 2, 3];
@@ -99,7 +99,7 @@ it('sixty subscriptions share a stream, and get each event once through crashes 
 });
 
 it('subscriptions work with the nodes of the last release, and through their upgrade', async () => {
-  const { cluster, methods, subscribe, publish, arrived } = await start(releaseProgram(8));
+  const { cluster, methods, subscribe, publish, arrived } = await start(releaseProgram(NEWEST_RELEASE));
   await subscribe(3);
   await publish();
   await arrived();

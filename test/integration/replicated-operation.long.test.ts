@@ -116,7 +116,7 @@ it('is restored from an encrypted backup in S3, with its idempotency keys, and t
   expect(await cluster.ask(4, { read: 'numbers' })).toEqual({ type: 'Done', value: [0, 1, 2, 3, 5] });
 }, 600_000);
 
-it.each(['current', 6, 7, 8] as const)(
+it.each(['current', 6, 7, 8, 9] as const)(
   'is recovered from one folder of release %s, and refuses an old node',
   async (release) => {
     const old = await prepare();

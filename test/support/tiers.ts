@@ -1,5 +1,6 @@
 /**
- * The tier in which the tests run, and the means to make a test file cheaper in the shorter tiers.
+ * The tier in which the tests run, and the means to make a test file cheaper in the shorter tiers. A test that a tier leaves
+ * out counts as skipped there.
  *
  * The long tier runs each test file that imports this module. So only test files may import it.
  */
@@ -32,9 +33,8 @@ interface Definers {
 }
 
 function from(first: Tier): Definers {
-  if (TIERS.indexOf(TIER) >= TIERS.indexOf(first)) return { it, describe };
-  const omit = Object.assign(() => undefined, { each: () => () => undefined });
-  return { it: omit, describe: omit };
+  const isLeftOut = TIERS.indexOf(TIER) < TIERS.indexOf(first);
+  return isLeftOut ? { it: it.skip, describe: describe.skip } : { it, describe };
 }
 
 /** `standard.it(…)` and `standard.describe(…)` define tests that are too slow for the quick tier. */
@@ -42,3 +42,15 @@ export const standard = from('standard');
 
 /** `long.it(…)` and `long.describe(…)` define tests that are too slow for `npm test` and the gate tier. */
 export const long = from('long');
+
+/** Like `it.each(rows)`. The shorter tiers run only the first `standard` rows. */
+export function sampleOf<Row>(
+  rows: readonly Row[],
+  standard: number,
+): (name: string, body: (row: Row) => void | Promise<void>) => void {
+  const count = runs(rows.length, standard);
+  return (name, body) => {
+    it.each(rows.slice(0, count))(name, body);
+    it.skip.each(rows.slice(count))(name, body);
+  };
+}

@@ -4,10 +4,10 @@ import { cpSync, promises as fs } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { Level } from 'level';
-import { expect, test, vi } from 'vitest';
+import { expect, vi } from 'vitest';
 
 import { isStateKey } from '../../core/actors/background-writer/journal.js';
-import { CLUSTER_VERSION_RECORD } from '../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION_RECORD, PREVIOUS_VERSION } from '../../core/versions/cluster-version.js';
 import { startEmbedded } from '../../runtime-node/embedded/index.js';
 import type { DatabaseEngine } from '../../runtime-node/adapter/storage/database.js';
 import { LEVELDB } from '../../runtime-node/adapter/storage/leveldb.js';
@@ -16,7 +16,7 @@ import { openNodeData } from '../../runtime-node/store/assembly.js';
 import { SILENT_LOG } from '../../runtime-node/adapter/support/log.js';
 import { startParts } from '../../runtime-node/adapter/support/open-parts.js';
 import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
-import { IS_FULL } from '../support/tiers.js';
+import { sampleOf } from '../support/tiers.js';
 import { expectAll, fill, oneNode, post, restart } from './one-node.js';
 import { importRelease, NEWEST_RELEASE, releaseProgram, type ReleaseNumber } from './release.js';
 
@@ -88,12 +88,12 @@ interface History {
 
 const IN_GATE: readonly History[] = [{ beganAt: 1 }, { beganAt: 5 }];
 const FURTHER: readonly History[] = [
-  ...([2, 3, 4, 6, 7] as const).map((beganAt) => ({ beganAt })),
+  ...([2, 3, 4, 6, 7, 8] as const).map((beganAt) => ({ beganAt })),
   { beganAt: 1, finalizedBy: 4 },
   { beganAt: 2, finalizedBy: 6 },
 ];
 
-test.each([...IN_GATE, ...(IS_FULL ? FURTHER : [])])(
+sampleOf([...IN_GATE, ...FURTHER], IN_GATE.length)(
   'a crash after any write of the conversion loses nothing: %o',
   async ({ beganAt, finalizedBy }) => {
     const { cluster, client } = await oneNode([]);
@@ -116,7 +116,7 @@ test.each([...IN_GATE, ...(IS_FULL ? FURTHER : [])])(
       cpSync(folder, `${folder}-back`, { recursive: true });
       expect(await convert(folder), folder).toEqual({
         type: 'ClusterVersion',
-        version: 8,
+        version: PREVIOUS_VERSION,
         ...(beganAt > 1 && { beganLater: true }),
       });
       expect(await logInDatabase(folder), folder).toEqual([]);

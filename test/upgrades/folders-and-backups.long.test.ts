@@ -33,7 +33,7 @@ test.each(ALL_RELEASES)(
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await restart(cluster, client, CURRENT);
     await expectAll(client);
-    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":16');
+    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":17');
     await expect.poll(() => readdirSync(cluster.folderOf(1)), { timeout: 60_000 }).toContain('records');
     const kinds = () => readdirSync(join(cluster.folderOf(1), 'records')).map((name) => extname(name));
     await expect.poll(kinds, { timeout: 60_000 }).toContain('.history');
@@ -50,6 +50,7 @@ test.each([
   { version: 6, format: 6 },
   { version: 7, format: 7 },
   { version: 8, format: 8 },
+  { version: 9, format: 9 },
 ] as const)(
   'a backup of cluster version $version is restored, alone and with the backups that build on it',
   async ({ version, format }) => {
@@ -66,7 +67,7 @@ test.each([
     await restart(cluster, client, releaseProgram(version));
     await fill(client);
     await post(cluster, '/v1/backups/full');
-    await using first = await restore(store, true);
+    await using first = await restore(store, format < 9);
     await expectAll(first);
 
     await restart(cluster, client, CURRENT);
@@ -78,8 +79,8 @@ test.each([
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await client.keys.set('finalized', 'yes');
     await post(cluster, '/v1/backups/incremental');
-    expect(formats()).toEqual([format, 8, 9]);
-    expect((await verify(release)).text).toContain('has format 9');
+    expect(formats()).toEqual([format, 9, 10]);
+    expect((await verify(release)).text).toContain('has format 10');
 
     await using node = await restore(store, false);
     await expectAll(node);

@@ -1,4 +1,4 @@
-/** Generated workflows on releases 0.3.0 to 0.7.0. Each row leaves out the parts whose results are corrected since. */
+/** Generated workflows on releases 0.3.0 to 0.8.0. Each row leaves out the parts whose results are corrected since. */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -21,6 +21,7 @@ const WITHOUT = {
   6: ALL,
   7: [],
   8: [],
+  9: [],
 };
 type Version = keyof typeof WITHOUT;
 const ERRORS = ['bug', 'throw'];
@@ -75,7 +76,7 @@ test.each<[Version, string, string[]]>([
   expect(counts).toHaveProperty('done');
 });
 
-test.each([4, 5, 6, 7, 8] as const)(
+test.each([4, 5, 6, 7, 8, 9] as const)(
   'runs of cluster version %i end after an upgrade at any step, with the keys of their release',
   TIME,
   async (version) => {

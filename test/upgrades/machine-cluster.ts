@@ -30,7 +30,7 @@ export interface MachineCluster extends RealCluster {
   upgrade(command: 'status' | 'finalize', ...nodes: number[]): ReturnType<typeof run>;
 }
 
-const RELEASES: readonly Release[] = [2, 3, 4, 5, 6, 7, 8, 'current'];
+const RELEASES: readonly Release[] = [2, 3, 4, 5, 6, 7, 8, 9, 'current'];
 const programOf = (release: Release): string => (release === 'current' ? CURRENT : releaseProgram(release));
 
 export async function machineCluster(

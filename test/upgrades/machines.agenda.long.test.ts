@@ -8,7 +8,7 @@ import { machineCluster, type Release } from './machine-cluster.js';
 
 test('each timer and each result comes once, and a watch goes on', async () => {
   const cluster = await machineCluster('orders.mjs');
-  await cluster.restart([1, 2, 3], 8);
+  await cluster.restart([1, 2, 3], 9);
   const endpoints = cluster.endpoints.slice(0, 3);
   await using client = createReplicatedClient({ endpoints, version: 1, timeoutMs: 300_000 });
   const seen: number[][] = [];
@@ -29,9 +29,9 @@ test('each timer and each result comes once, and a watch goes on', async () => {
   };
   try {
     await roll('current');
-    await roll(8);
+    await roll(9);
     await roll('current');
-    await expect.poll(async () => (await cluster.upgrade('finalize', 1)).text).toContain('version 9');
+    await expect.poll(async () => (await cluster.upgrade('finalize', 1)).text).toContain('version 10');
     await expect.poll(() => seen.at(-1)?.[3]).toBeGreaterThan(orders);
   } finally {
     stop.abort();

@@ -11,8 +11,8 @@ import { run } from './program.js';
 
 /** A request of an own machine that a restart has cut off is given up soon. */
 const OWN = { founders: 2, args: ['--set', 'requestTimeoutMs=2000'] };
-const PREVIOUS = 8;
-const PREVIOUS_FORMAT = 15;
+const PREVIOUS = 9;
+const PREVIOUS_FORMAT = 16;
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 
 function formatOf(cluster: MachineCluster, node: number): number {
@@ -26,7 +26,7 @@ async function expectFinalized(cluster: MachineCluster, nodes: readonly number[]
     await expect
       .poll(async () => (await cluster.call(node, '/metrics')).text)
       .toContain('wavetank_upgrade_pending 0');
-    expect(formatOf(cluster, node)).toBe(16);
+    expect(formatOf(cluster, node)).toBe(17);
   }
 }
 
@@ -62,13 +62,13 @@ test('an own machine is upgraded node by node, goes back, and is finalized', asy
   await cluster.restart([1], 'current');
   await expect
     .poll(async () => (await cluster.upgrade('finalize', 2)).text)
-    .toContain('done: the cluster has version 9');
+    .toContain('done: the cluster has version 10');
   await expectFinalized(cluster, [1, 2]);
   await expectWorking();
   await cluster.kill(1);
   await cluster.restart([1], 'current');
   await expectWorking();
-  expect((await cluster.upgrade('finalize', 1)).text).toContain('has version 9 already');
+  expect((await cluster.upgrade('finalize', 1)).text).toContain('has version 10 already');
 });
 
 test('a replicated service is upgraded under load, goes back, takes a new node, and is finalized', async () => {
@@ -108,7 +108,7 @@ test('a replicated service is upgraded under load, goes back, takes a new node, 
 
     await expect
       .poll(async () => (await cluster.upgrade('finalize', 4)).text)
-      .toContain('done: the cluster has version 9');
+      .toContain('done: the cluster has version 10');
 
     await expectFinalized(cluster, [1, 2, 3, 4]);
     await restart([1], 'current');
@@ -145,7 +145,8 @@ long.it.each([
   { program: 'own.mjs', release: 6, request: (number: number) => number },
   { program: 'own.mjs', release: 7, request: (number: number) => number },
   { program: 'own.mjs', release: 8, request: (number: number) => number },
-  { program: 'replicated.mjs', release: 8, request: (number: number) => ({ command: { number } }) },
+  { program: 'own.mjs', release: 9, request: (number: number) => number },
+  { program: 'replicated.mjs', release: 9, request: (number: number) => ({ command: { number } }) },
 ] as const)(
   'a recording of $program at cluster version $release replays',
   async ({ program, release, request }) => {

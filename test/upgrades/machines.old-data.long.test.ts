@@ -10,7 +10,7 @@ import { bookingsCluster, type Bookings, type Order } from './machine-bookings.j
 import { machineCluster, type MachineCluster } from './machine-cluster.js';
 import { run } from './program.js';
 
-type ReplicatedRelease = 6 | 7 | 8;
+type ReplicatedRelease = 6 | 7 | 8 | 9;
 
 const ALL = [1, 2, 3];
 const FIRST_WITH_EFFECTS = 7;
@@ -61,7 +61,7 @@ async function killWithTail(bookings: Bookings, nodes: readonly number[]) {
 }
 
 async function finalize(cluster: MachineCluster): Promise<void> {
-  await expect.poll(async () => (await cluster.upgrade('finalize', 1)).text).toContain('has version 9');
+  await expect.poll(async () => (await cluster.upgrade('finalize', 1)).text).toContain('has version 10');
 }
 
 /** The service has all orders, and goes on through the finalization and another crash. Only then do its timers and calls end. */
@@ -113,9 +113,11 @@ long.it.each([
   { release: 7, fate: 'kept' },
   { release: 8, fate: 'kept' },
   { release: 8, fate: 'dropped' },
+  { release: 9, fate: 'kept' },
+  { release: 9, fate: 'dropped' },
 ] as const)(WITH_TAIL, opensWithTail);
 
-long.it.each([6, 7, 8] as const)(
+long.it.each([6, 7, 8, 9] as const)(
   'a replicated service of cluster version %i ends the migration in which it was killed',
   async (release) => {
     const { bookings, cluster, endLoad } = await begin(release);
@@ -134,7 +136,7 @@ long.it.each([6, 7, 8] as const)(
   },
 );
 
-long.it.each([7, 8] as const)(
+long.it.each([7, 8, 9] as const)(
   'a backup of a replicated service of cluster version %i is restored',
   async (release) => {
     const [store, target] = [await temporaryFolder(), join(await temporaryFolder(), 'new')];
@@ -173,7 +175,7 @@ long.it.each([7, 8] as const)(
   },
 );
 
-long.it.each([2, 3, 4, 5, 6, 7, 8] as const)(
+long.it.each([2, 3, 4, 5, 6, 7, 8, 9] as const)(
   'an own machine of cluster version %i opens with its long lists',
   async (release) => {
     const nodes = [1, 2];

@@ -2,20 +2,20 @@
 
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { expect, onTestFailed, onTestFinished } from 'vitest';
 
 import { releaseOf } from '../../core/versions/cluster-version.js';
 import { createClient } from '../../runtime-node/client/index.js';
 import { createRealCluster, UNHURRIED_FLAGS, type RealCluster } from '../integration/real-cluster.js';
 import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
-import { IS_FULL, long } from '../support/tiers.js';
+import { long, sampleOf } from '../support/tiers.js';
 import { untilLevel, untilReplaced } from './level.js';
 import { CURRENT, run } from './program.js';
-import { NEWEST_RELEASE, releaseProgram, type ReleaseNumber } from './release.js';
+import { ALL_RELEASES, NEWEST_RELEASE, releaseProgram, type ReleaseNumber } from './release.js';
 
 const NODES = [1, 2, 3];
 const FLAGS = ['--partitions', '1', ...UNHURRIED_FLAGS];
-const OLD: readonly ReleaseNumber[] = IS_FULL ? [1, 2, 3, 4, 5, 6, 7] : [1];
+const OLD: readonly ReleaseNumber[] = ALL_RELEASES.filter((release) => release < NEWEST_RELEASE);
 
 async function clusterOf(founders: number, release: ReleaseNumber, nodes = NODES): Promise<RealCluster> {
   const cluster = await createRealCluster(founders, 3, FLAGS);
@@ -56,7 +56,7 @@ async function refusalOf(cluster: RealCluster, founders: number, more: string[] 
 const clientOf = ({ endpoints }: RealCluster, node: number) =>
   createClient({ endpoints: endpoints.slice(node - 1, node), timeoutMs: 120_000, routed: false });
 
-test.each(OLD)('a node keeps its folder of version %i while an old peer runs', async (release) => {
+sampleOf(OLD, 1)('a node keeps its folder of version %i while an old peer runs', async (release) => {
   const cluster = await clusterOf(3, release);
   await using client = clientOf(cluster, 1);
   await client.keys.set('key', 'value');
@@ -100,15 +100,15 @@ long.it('a node notices old peers with another secret, or with none', async () =
 });
 
 long.it('the operator of a pending upgrade to the newest release is told both ways', async () => {
-  const cluster = await clusterOf(3, 6);
+  const cluster = await clusterOf(3, 8);
   await start(cluster, NODES, releaseProgram(NEWEST_RELEASE));
 
   const status = await run(['upgrade', 'status', '--endpoints', cluster.endpoints.join()]);
 
   expect(status.text).toContain('stop all nodes');
-  expect(await refusalOf(cluster, 3)).toContain('Or first finalize the upgrade to release 0.7.0');
+  expect(await refusalOf(cluster, 3)).toContain('Or first finalize the upgrade to release 0.8.0');
   rmSync(cluster.folderOf(1), { recursive: true });
-  expect(await refusalOf(cluster, 3)).toContain('still runs release 0.7.0 at cluster version 6');
+  expect(await refusalOf(cluster, 3)).toContain('still runs release 0.8.0 at cluster version 8');
 });
 
 long.it.each([1, 5] as const)('an old copy of a folder of version %i is replaced', async (release) => {

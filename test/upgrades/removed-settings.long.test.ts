@@ -1,4 +1,4 @@
-/** The previous release could run with settings that are refused now. The log entries and records that it wrote then must still apply. */
+/** Earlier releases could run with settings that are refused now. The log entries and records that they wrote then must still apply. */
 
 import { expect, test } from 'vitest';
 
@@ -7,7 +7,7 @@ import type { Release } from '../tools/upgrades/release.js';
 import { upgradeSystem } from '../tools/upgrades/system.js';
 import { loadRelease } from './release.js';
 
-const OFF = { shortCommits: 0, detectLostLocks: 0, expirySweepMs: 0, healthyAfterMs: 0 };
+const OFF = { shortCommits: 0, detectLostLocks: 0, oneRoundCommits: 0, expirySweepMs: 0, healthyAfterMs: 0 };
 const SEEDS = 3;
 
 test(

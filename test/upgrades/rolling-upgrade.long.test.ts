@@ -44,7 +44,7 @@ test('a cluster of the newest release is upgraded, and a node goes back, without
   await expectNothingLost(cluster, load);
 });
 
-long.it.each([1, 2, 8] as const)(
+long.it.each([1, 2, 9] as const)(
   'a cluster of the newest release that began at version %i is upgraded, downgraded, upgraded again and finalized without a failed request',
   // The test starts nodes some twenty times, which takes minutes on a busy computer.
   { timeout: 900_000 },
@@ -114,7 +114,7 @@ long.it.each([1, 2, 8] as const)(
     await entities?.expectPending(endpoints);
     expect(await load.fullWhile(() => wavetank('upgrade', 'finalize'))).toEqual({
       code: 0,
-      text: expect.stringContaining('done: the cluster has version 9'),
+      text: expect.stringContaining('done: the cluster has version 10'),
     });
     await load.rounds(10);
     expect(await metricsOf(cluster, 4)).toContain('wavetank_upgrade_pending 0');
@@ -144,7 +144,7 @@ long.it.each([1, 2, 8] as const)(
       ],
       release,
     );
-    expect(refused.text).toContain('has format version 16');
+    expect(refused.text).toContain('has format version 17');
     while (!cluster.logs().includes(`it runs ${name}`)) await pause();
     await restart(1, CURRENT);
     expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);

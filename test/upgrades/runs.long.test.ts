@@ -1,4 +1,4 @@
-/** Real processes of releases 0.3.0 to 0.7.0 leave runs at every kind of stop. Half of them go on while the upgrade is pending, and half after it. */
+/** Real processes of releases 0.3.0 to 0.8.0 leave runs at every kind of stop. Half of them go on while the upgrade is pending, and half after it. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ const [order, bill] = ['order', 'bill'].map((name) =>
 ) as [Workflow, Workflow];
 type Workflow = ReturnType<typeof defineWorkflow<unknown, unknown, string>>;
 
-test.each([4, 5, 6, 7, 8] as const)(
+test.each([4, 5, 6, 7, 8, 9] as const)(
   'runs that the release of cluster version %i left at every kind of stop finish after an upgrade, each charged once',
   { timeout: 900_000 },
   async (release) => {

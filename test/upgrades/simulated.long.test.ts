@@ -10,12 +10,12 @@ import { encodeVersions } from '../../core/wire/records/archived-revisions.js';
 import { encodeChunk, FIRST_CHUNK } from '../../core/wire/records/snapshot-chunk.js';
 import { runSystem } from '../../sim/index.js';
 import { upgradeSystem } from '../tools/upgrades/system.js';
-import { importRelease, loadRelease } from './release.js';
+import { ALL_RELEASES, importRelease, loadRelease } from './release.js';
 
 const FEWEST_SEEDS = 4;
 const MOST_SEEDS = 40;
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8] as const)(
+test.each(ALL_RELEASES)(
   'an upgrade from the release of cluster version %i under faults breaks nothing',
   { timeout: 900_000 },
   async (newestVersion) => {

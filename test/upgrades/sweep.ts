@@ -4,13 +4,13 @@ import { runSystem } from '../../sim/index.js';
 import { upgradeSystem } from '../tools/upgrades/system.js';
 import { loadRelease, RELEASE_COMMITS, type ReleaseNumber } from './release.js';
 
-const [count = 100, first = 1, release = 8] = process.argv.slice(2).map(Number);
+const [count = 100, first = 1, release = 9] = process.argv.slice(2).map(Number);
 if (
   ![count, first].every((number) => Number.isSafeInteger(number) && number > 0) ||
   !(release in RELEASE_COMMITS)
 ) {
   process.stderr.write(
-    'give the number of seeds and the first seed, as whole numbers of 1 or more, and the release as 1, 2, 3, 4, 5, 6, 7 or 8\n',
+    'give the number of seeds and the first seed, as whole numbers of 1 or more, and the release as a cluster version from 1 to 9\n',
   );
   process.exit(2);
 }

@@ -22,7 +22,7 @@ async function watched({ keys }: WavetankClient): Promise<readonly string[]> {
   return seen;
 }
 
-test('expiries and mirrors begin when the upgrade is finalized, and an old client gets no expiry', async () => {
+test('watches and mirrors get every change and every expiry through the upgrade', async () => {
   const release = releaseProgram(NEWEST_RELEASE);
   const cluster = await createRealCluster(3, 3, UNHURRIED_FLAGS);
   onTestFinished(() => cluster.destroy());
@@ -40,13 +40,13 @@ test('expiries and mirrors begin when the upgrade is finalized, and an old clien
   const [client, oldClient] = [createClient(options), old.createClient(options)];
   onTestFinished(async () => void (await Promise.all([client.close(), oldClient.close()])));
   const [seen, seenByOld] = [await watched(client), await watched(oldClient)];
+  await using mirror = await client.keys.mirror('a/');
   async function expire(key: string): Promise<void> {
     await client.keys.set(key, 'v', { expiresMs: 1 });
     await expect.poll(() => client.keys.exists(key)).toBe(false);
   }
 
   await expire('a/old');
-  await expect(client.keys.mirror('a/')).rejects.toThrow('upgrade all nodes to 0.8.0, and finalize');
   for (const node of NODES) {
     await cluster.stop(node);
     cluster.setProgram(node, CURRENT);
@@ -54,14 +54,15 @@ test('expiries and mirrors begin when the upgrade is finalized, and an old clien
     await untilLevel(cluster, NODES);
   }
   await expire('a/pending');
-  await expect(client.keys.mirror('a/')).rejects.toThrow('no expiries until the upgrade is finalized');
   expect((await run(['upgrade', 'finalize', '--endpoints', cluster.endpoints.join()])).code).toBe(0);
-  await using mirror = await client.keys.mirror('a/');
   await expire('a/new');
   await client.keys.set('a/end', 'v');
 
-  const sets = ['set a/old', 'set a/pending', 'set a/new'];
-  await expect.poll(() => seen).toEqual([...sets, 'expired a/new', 'set a/end']);
-  await expect.poll(() => seenByOld).toEqual([...sets, 'set a/end']);
+  const changes = [
+    ...['a/old', 'a/pending', 'a/new'].flatMap((key) => [`set ${key}`, `expired ${key}`]),
+    'set a/end',
+  ];
+  await expect.poll(() => seen).toEqual(changes);
+  await expect.poll(() => seenByOld).toEqual(changes);
   await expect.poll(() => mirror.keys()).toEqual(['a/end']);
 });

@@ -10,7 +10,7 @@ import { runSampled } from '../../../sim/sweep/purity-sample.js';
 import { runListened } from '../../../sim/system/run.js';
 import { momentAt } from '../../../sim/trace/timeline.js';
 import { defined } from '../../support/defined.js';
-import { runs } from '../../support/tiers.js';
+import { sampleOf } from '../../support/tiers.js';
 
 const first = defineReplicated({
   name: 'tally',
@@ -36,21 +36,21 @@ const reportOf = (more: Partial<typeof base>) => {
   return runSystem(system, more.previous === undefined ? calm(system) : upgrade(system));
 };
 
-it.each(Array.from({ length: runs(100, 3) }, (_, i) => i + 1))(
-  'seed %i is valid, and the steps of the node are pure',
-  (seed) => {
-    const second = defineReplicated({
-      ...base,
-      version: 2,
-      previous: first,
-      migrate: (old) => ({ ...(old as typeof base.initial), total: -1_000 }),
-    });
-    const system = replicatedSystem(codeIn(seed % 2 === 0 ? second : first) as TestedCode, true);
-    const { failure, verdict } = runSystem(system, system.storm(seed));
+sampleOf(
+  Array.from({ length: 100 }, (_, i) => i + 1),
+  3,
+)('seed %i is valid, and the steps of the node are pure', (seed) => {
+  const second = defineReplicated({
+    ...base,
+    version: 2,
+    previous: first,
+    migrate: (old) => ({ ...(old as typeof base.initial), total: -1_000 }),
+  });
+  const system = replicatedSystem(codeIn(seed % 2 === 0 ? second : first) as TestedCode, true);
+  const { failure, verdict } = runSystem(system, system.storm(seed));
 
-    expect(failure ?? verdict).toBe('valid');
-  },
-);
+  expect(failure ?? verdict).toBe('valid');
+});
 
 it("a sweep does not claim that it has checked the node's own steps", () => {
   const isClaimed = (system: AnySystem) =>

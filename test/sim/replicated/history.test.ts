@@ -12,7 +12,7 @@ import type { Settings } from '../../../sim/replicated/storms.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import { defined } from '../../support/defined.js';
-import { runs } from '../../support/tiers.js';
+import { sampleOf } from '../../support/tiers.js';
 
 type Command = { type: string; amount?: number };
 
@@ -75,21 +75,18 @@ it('a sweep begins at each version that has `commands`', () => {
   expect(begun(three({ commands: undefined }))).toEqual(new Set([0, 1]));
 });
 
-it.each(SEEDS.slice(0, runs(20, 1)))(
-  'seed %i is valid, also with a pending upgrade of the cluster',
-  (seed) => {
-    const system = replicatedSystem(codeIn(three()) as TestedCode, true);
-    const storm = defined(
-      SEEDS.map((i) => system.storm(100 * seed + i)).find(
-        ({ settings }) => settings.upgrades === 2 && settings.pendingForMs !== undefined,
-      ),
-    );
+sampleOf(SEEDS.slice(0, 20), 1)('seed %i is valid, also with a pending upgrade of the cluster', (seed) => {
+  const system = replicatedSystem(codeIn(three()) as TestedCode, true);
+  const storm = defined(
+    SEEDS.map((i) => system.storm(100 * seed + i)).find(
+      ({ settings }) => settings.upgrades === 2 && settings.pendingForMs !== undefined,
+    ),
+  );
 
-    const { failure, warnings } = runSystem(system, storm);
+  const { failure, warnings } = runSystem(system, storm);
 
-    expect([failure, warnings]).toEqual([undefined, undefined]);
-  },
-);
+  expect([failure, warnings]).toEqual([undefined, undefined]);
+});
 
 it('a timer that a middle version does not convert is found, and shrinks to one command', () => {
   const system = three({ commands: fc.constant({ type: 'Order' }) }, { migrateCommand: undefined });

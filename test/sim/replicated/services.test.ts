@@ -12,7 +12,7 @@ import { defineReplicated, replicatedSystem } from '../../../sim/replicated/defi
 import type { TestedCode } from '../../../sim/replicated/definition.js';
 import { applyAlone } from '../../../sim/replicated/script.js';
 import { defined } from '../../support/defined.js';
-import { runs } from '../../support/tiers.js';
+import { sampleOf } from '../../support/tiers.js';
 
 const charge = defineEffect({
   name: 'charge',
@@ -55,39 +55,39 @@ const base = shop.definition;
 const calmRun = (system: AnySystem) => runSystem(system, chooseProfile(system, 'calm').storm(1));
 const longRun = (system: AnySystem) => runSystem(system, scenarioOfSeed(system, 2));
 
-it.each(Array.from({ length: runs(30, 2) }, (_, i) => i + 1))(
-  'seed %i is valid, and the steps of the node are pure',
-  (seed) => {
-    const migrate = (old: typeof base.initial) => ({ ...old, orders: new Map(old.orders) });
-    const code = codeIn(
-      seed % 2 === 0 ? defineReplicated({ ...base, version: 2, previous: shop, migrate }) : shop,
-    );
-    const system = replicatedSystem(code as TestedCode, true);
-    const { failure, verdict } = runSystem(system, system.storm(seed));
+sampleOf(
+  Array.from({ length: 30 }, (_, i) => i + 1),
+  2,
+)('seed %i is valid, and the steps of the node are pure', (seed) => {
+  const migrate = (old: typeof base.initial) => ({ ...old, orders: new Map(old.orders) });
+  const code = codeIn(
+    seed % 2 === 0 ? defineReplicated({ ...base, version: 2, previous: shop, migrate }) : shop,
+  );
+  const system = replicatedSystem(code as TestedCode, true);
+  const { failure, verdict } = runSystem(system, system.storm(seed));
 
-    expect(failure ?? verdict).toBe('valid');
-  },
-);
+  expect(failure ?? verdict).toBe('valid');
+});
 
-it.each(Array.from({ length: runs(12, 1) }, (_, i) => i + 1))(
-  'seed %i is valid with large results',
-  (seed) => {
-    const pages = defineReplicated({
-      name: 'pages',
-      initial: { pages: new Map<number, string>() },
-      apply(state, count: number) {
-        for (let i = 0; i < count; i += 1) state.pages.set(i, `${count}`.repeat(600));
-      },
-      commands: fc.nat(5),
-    });
-    const system = replicatedSystem(codeIn(pages) as TestedCode, true);
-    const { settings, ...storm } = system.storm(seed);
-    const tuning = { ...settings.tuning, partBytes: 200 };
-    const { failure, verdict } = runSystem(system, { ...storm, settings: { ...settings, tuning } });
+sampleOf(
+  Array.from({ length: 12 }, (_, i) => i + 1),
+  1,
+)('seed %i is valid with large results', (seed) => {
+  const pages = defineReplicated({
+    name: 'pages',
+    initial: { pages: new Map<number, string>() },
+    apply(state, count: number) {
+      for (let i = 0; i < count; i += 1) state.pages.set(i, `${count}`.repeat(600));
+    },
+    commands: fc.nat(5),
+  });
+  const system = replicatedSystem(codeIn(pages) as TestedCode, true);
+  const { settings, ...storm } = system.storm(seed);
+  const tuning = { ...settings.tuning, partBytes: 200 };
+  const { failure, verdict } = runSystem(system, { ...storm, settings: { ...settings, tuning } });
 
-    expect(failure ?? verdict).toBe('valid');
-  },
-);
+  expect(failure ?? verdict).toBe('valid');
+});
 
 it('a run has timers, results and watches', () => {
   expect(calmRun(shop).checked).toMatchObject({

@@ -7,7 +7,7 @@ import { replicatedSystem } from '../../../sim/replicated/define.js';
 import type { TestedCode } from '../../../sim/replicated/definition.js';
 import { LIMIT_NAMES } from '../../../sim/replicated/tiny-limits.js';
 import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
-import { runs } from '../../support/tiers.js';
+import { sampleOf } from '../../support/tiers.js';
 import { system } from './inbox-system.js';
 
 it('each limit is tiny in some storms, and none in others', () => {
@@ -21,16 +21,16 @@ it('each limit is tiny in some storms, and none in others', () => {
   expect(tiny).toContainEqual([]);
 });
 
-it.each(Array.from({ length: runs(12, 1) }, (_, i) => 19 + 20 * i))(
-  'seed %i has a crowd of watchers, and is valid',
-  (seed) => {
-    const scenario = scenarioOfSeed(system, seed);
+sampleOf(
+  Array.from({ length: 12 }, (_, i) => 19 + 20 * i),
+  1,
+)('seed %i has a crowd of watchers, and is valid', (seed) => {
+  const scenario = scenarioOfSeed(system, seed);
 
-    const { failure, verdict } = runSystem(system, scenario);
+  const { failure, verdict } = runSystem(system, scenario);
 
-    expect([scenario.settings, failure ?? verdict]).toMatchObject([{ isCrowded: true }, 'valid']);
-  },
-);
+  expect([scenario.settings, failure ?? verdict]).toMatchObject([{ isCrowded: true }, 'valid']);
+});
 
 it('a leader goes on if a new watcher removes the kept watch of another in the same turn', () => {
   const file = join(import.meta.dirname, '../../../traces/replicated/spared-watch.json');

@@ -23,21 +23,29 @@ const at = (version: KnownVersion, isUpgraded = false) => ({
 });
 
 test.each([
-  ['the eighth version, and one that only asks', at(8), { ...at(1), address: '' }],
   ['the ninth version, and one that only asks', at(9), { ...at(1), address: '' }],
-  ['the eighth version, and its release', at(8), { version: 15 }],
-  ['the eighth version, and a node that has finalized', at(8), at(9, true)],
+  ['the tenth version, and one that only asks', at(10), { ...at(1), address: '' }],
+  ['the ninth version, and its release', at(9), { version: 16 }],
+  ['the ninth version, and a node that has finalized', at(9), at(10, true)],
 ])('these speak with each other: a node at %s', (_, mine, theirs) => {
   expect(disagreement(helloOf(1, mine), helloOf(2, theirs), undefined)).toBeUndefined();
 });
 
 test.each([
-  [at(8), at(9), 'node 2 began with an empty folder at cluster version 9, and node 1 has cluster version 8'],
-  [at(9), at(8), 'node 1 began with an empty folder at cluster version 9, and node 2 has cluster version 8'],
-  [at(8, true), { version: 3 }, 'it has cluster version 1: stop that node, and start it with release 0.8.0'],
-  [at(8, true), { version: 14, newest: 15 }, 'it has cluster version 7: stop that node'],
-  [at(9, true), { version: 15 }, 'it runs release 0.7.0'],
-  [at(9), { version: 99 }, 'it speaks protocol version 99, this node 16'],
+  [
+    at(9),
+    at(10),
+    'node 2 began with an empty folder at cluster version 10, and node 1 has cluster version 9',
+  ],
+  [
+    at(10),
+    at(9),
+    'node 1 began with an empty folder at cluster version 10, and node 2 has cluster version 9',
+  ],
+  [at(9, true), { version: 3 }, 'it has cluster version 1: stop that node, and start it with release 0.9.0'],
+  [at(9, true), { version: 15, newest: 16 }, 'it has cluster version 8: stop that node'],
+  [at(10, true), { version: 16 }, 'it runs release 0.8.0'],
+  [at(10), { version: 99 }, 'it speaks protocol version 99, this node 17'],
 ])('%j refuses %j', (mine, theirs, why) => {
   expect(disagreement(helloOf(1, mine), helloOf(2, theirs), undefined)).toContain(why);
 });

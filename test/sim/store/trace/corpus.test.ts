@@ -9,7 +9,7 @@ import { GUARDS, SCENARIO_FOLDER } from '../../../tools/bug-bank/guards.js';
 import { runScenario } from '../../../tools/bug-bank/run-scenario.js';
 import { system as workflows } from '../../../tools/bug-bank/workflow-system.js';
 import { defined } from '../../../support/defined.js';
-import { long, runs } from '../../../support/tiers.js';
+import { long, sampleOf } from '../../../support/tiers.js';
 
 const TRACES = join(SCENARIO_FOLDER, '..');
 const MISTAKES = new Map([...BUGS, ...FALSE_ALARMS].map((bug) => [bug.id, bug]));
@@ -61,7 +61,7 @@ describe('the scenario', () => {
     expect(parseScenario(saved, SYSTEMS)).toEqual({ ok: true, scenario: saved });
   });
 
-  it.each(GUARDS.slice(0, runs(GUARDS.length, 2)))('$scenario passes without a mistake', ({ scenario }) => {
+  sampleOf(GUARDS, 2)('$scenario passes without a mistake', ({ scenario }) => {
     const report = runSaved(read(fileOf(scenario)));
 
     expect(report.failure).toBeUndefined();

@@ -1,11 +1,11 @@
 /** The traces that `sim` writes replay, whatever clients and faults a profile has. */
 
-import { expect, it } from 'vitest';
+import { expect } from 'vitest';
 import { parseTrace, replayTrace, scenarioOf, type KeyValueScenario } from '../../../../sim/index.js';
 import { profileNames } from '../../../../sim/store/profiles/services.js';
 import { recordRun } from './record-run.js';
 import { formatTrace } from '../../../../sim/trace/record.js';
-import { runs } from '../../../support/tiers.js';
+import { sampleOf } from '../../../support/tiers.js';
 
 const CALM_AT_MS = 1_200;
 
@@ -25,17 +25,14 @@ function beginningOf(storm: KeyValueScenario): KeyValueScenario {
   };
 }
 
-it.each(profileNames.slice(0, runs(profileNames.length, 3)))(
-  'a trace of the profile %s replays bit for bit',
-  (profile) => {
-    const scenario = beginningOf(scenarioOf(profile, 2));
-    const { report, lines } = recordRun(scenario);
-    const text = formatTrace({ version: 'test', about: profile, scenario, failure: null }, lines);
+sampleOf(profileNames, 3)('a trace of the profile %s replays bit for bit', (profile) => {
+  const scenario = beginningOf(scenarioOf(profile, 2));
+  const { report, lines } = recordRun(scenario);
+  const text = formatTrace({ version: 'test', about: profile, scenario, failure: null }, lines);
 
-    const { replayed, parted } = replayTrace(parseTrace(text));
+  const { replayed, parted } = replayTrace(parseTrace(text));
 
-    expect(report.answered).toBeGreaterThan(profile === 'idle' ? -1 : 0);
-    expect(parted).toBeUndefined();
-    expect(replayed).toBe(lines.length);
-  },
-);
+  expect(report.answered).toBeGreaterThan(profile === 'idle' ? -1 : 0);
+  expect(parted).toBeUndefined();
+  expect(replayed).toBe(lines.length);
+});
