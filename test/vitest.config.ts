@@ -1,6 +1,7 @@
 /**
  * The mode selects the tests: `quick`, `standard`, `gate` or `long` for a tier, `framework`, `store`, `tester` or `tools` for a product,
- * and `browser` or `outside` for that folder. With `built` or without a mode, every file that needs only Node runs in full.
+ * `long-…` for a part of the long tier, and `browser` or `outside` for that folder. With `built` or without a mode, every file that
+ * needs only Node runs in full.
  */
 
 import { dirname, join, relative, resolve } from 'node:path';

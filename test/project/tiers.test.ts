@@ -4,6 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { LONGEST, rankOf, shuffledRankOf } from '../support/file-order.js';
 import { LONG_IN_GATE, SLOW } from '../support/gate-files.js';
+import { LONG_PARTS } from '../support/long-parts.js';
+import { selectionOf } from '../support/modes.js';
 import { filesOfTier, testFiles } from '../support/tier-files.js';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -30,6 +32,19 @@ describe('the tiers', () => {
 
     expect(long).toContain('test/sim/store/trace/corpus.test.ts');
     expect(long).not.toContain('test/project/imports.test.ts');
+  });
+
+  it('have each file of the long tier in one of its parts, and no empty part', () => {
+    const parts = LONG_PARTS.map((part) => selectionOf(ROOT, part).files);
+
+    expect(parts.flat().sort()).toEqual(filesOfTier(ROOT, 'long').toSorted());
+    expect(parts).not.toContainEqual([]);
+  });
+
+  it('leave out no rows of a table without counting them as skipped', () => {
+    const hiding = testFiles(ROOT).filter((file) => /\.each\(.*(IS_FULL|\bruns\()/.test(textOf(file)));
+
+    expect(hiding, 'use sampleOf').toEqual([]);
   });
 
   it('are not used in a helper, whose tests the long tier would not run in full', () => {

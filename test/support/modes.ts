@@ -2,6 +2,7 @@
 
 import { PRODUCTS } from '../project/folders.js';
 import { SLOW } from './gate-files.js';
+import { LONG_PARTS, longPartOf } from './long-parts.js';
 import { productOfTest } from './test-products.js';
 import { filesOfTier, NEED_MORE, testFiles, TIERS, type Tier } from './tier-files.js';
 
@@ -20,6 +21,10 @@ const DEFAULT_MODE = 'test';
 export function selectionOf(root: string, mode: string): Selection {
   const tier = TIERS.find((each) => each === mode);
   if (tier !== undefined) return { files: filesOfTier(root, tier), tier, isBuilt: tier !== 'quick' };
+  if (LONG_PARTS.includes(mode)) {
+    const files = filesOfTier(root, 'long').filter((file) => longPartOf(file) === mode);
+    return { files, tier: 'long', isBuilt: true };
+  }
   if (PRODUCTS.some((product) => product === mode)) {
     const files = [...filesOfTier(root, 'standard'), ...SLOW];
     return { files: files.filter((file) => productOfTest(file) === mode), tier: 'gate', isBuilt: true };
@@ -30,6 +35,6 @@ export function selectionOf(root: string, mode: string): Selection {
     return { files: testFiles(root), tier: 'long', isBuilt: mode === 'built' };
   throw new Error(
     `there is no mode "${mode}". Give a product (${PRODUCTS.join(', ')}), a tier (${TIERS.join(', ')}), ` +
-      `a folder (${NEED_MORE.join(', ')}) or built`,
+      `a part of the long tier (${LONG_PARTS.join(', ')}), a folder (${NEED_MORE.join(', ')}) or built`,
   );
 }
