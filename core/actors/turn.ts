@@ -215,6 +215,8 @@ export interface FullNode {
 export interface IdentityView {
   readonly phase: 'seeking' | 'checking' | 'running' | 'refused';
   readonly cluster: string;
+  /** How many nodes with empty folders would create a cluster by this node's flags. */
+  readonly foundsWith: number;
   /** The roster version in which this node joined the cluster with its present data folder. */
   readonly since: number;
 }

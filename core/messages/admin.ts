@@ -60,6 +60,7 @@ export interface HostRequest {
     | ReportDatabase
     | ReportHeap
     | ReportBusy
+    | ReportProcess
     | Compact;
 }
 
@@ -128,6 +129,12 @@ export interface ReportBusy {
   readonly type: 'ReportBusy';
   readonly node: number;
   readonly forMs: number;
+}
+
+/** The host reports that a connection now reaches another process under this node id; answered with `Done`. */
+export interface ReportProcess {
+  readonly type: 'ReportProcess';
+  readonly node: NodeId;
 }
 
 /** @opaque */
@@ -208,6 +215,8 @@ export const ADMIN_REFUSALS = [
   'Draining',
   // Another node is handing over its replicas.
   'DrainInProgress',
+  // The flags of the members in `nodes` could create a second cluster beside the larger one.
+  'CouldFoundAgain',
 ] as const;
 export type AdminRefusal = (typeof ADMIN_REFUSALS)[number];
 
@@ -219,6 +228,8 @@ export interface AdminAnswer {
   readonly reason: string;
   /** The version of the roster that the answer refers to. */
   readonly version: number;
+  /** With `CouldFoundAgain`: the nodes to restart with other flags. */
+  readonly nodes?: readonly NodeId[];
   /** The answer to `ListMembers`. */
   readonly report?: MembersReport;
   /** The answer to `ReportPlacement`. */

@@ -31,7 +31,7 @@ export interface IdentityAnswer {
   readonly storage: string;
   readonly cluster: string;
   readonly member: NodeId;
-  /** True if the folder holds data of a cluster, even if it can no longer act as a member. */
+  /** True if no cluster may be created with this folder: it holds data of one, or its node knows of one, or is to join one. */
   readonly holdsData: boolean;
   /** The highest `Identity.progress` (amount written to the disk) that the asking member has reported to the answering node; 0 for none. */
   readonly progress: number;

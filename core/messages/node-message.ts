@@ -298,6 +298,8 @@ export interface SurveyAnswer {
   readonly newestVersion?: number;
   /** The groups whose replica on this node is damaged and waits for a copy of the state. Absent for none. */
   readonly damagedGroups?: readonly GroupId[];
+  /** How many nodes with empty folders would create a cluster by the node's flags. Absent for none. */
+  readonly foundsWith?: number;
 }
 
 /** An administrative command, forwarded to the presumed leader of the group that it concerns. */

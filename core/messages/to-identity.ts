@@ -11,8 +11,6 @@ export type ToIdentity =
       readonly from: NodeId;
       readonly message: IdentityMessage;
     }
-  /** A message for a member has reached this node while it takes no part yet. The sender may know this node's identity, so ask it too. */
-  | { readonly to: 'identity'; readonly type: 'MemberMet'; readonly from: NodeId }
   /** This node knows a newer roster. */
   | { readonly to: 'identity'; readonly type: 'RosterChanged' }
   /** Send this answer to a client, with the reason why this node is not a member. */

@@ -9,6 +9,7 @@ import { DEFAULT_NODE_OPTIONS, type FullNodeOptions } from '../settings/options.
 const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   node: undefined,
   voters: undefined,
+  named: undefined,
   addresses: undefined,
   storages: undefined,
   checksIdentity: undefined,

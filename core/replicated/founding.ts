@@ -5,21 +5,65 @@
 
 import { logIndex, NO_NODE, term } from '../machine/units.js';
 import { simpleConfiguration } from '../raft/configuration.js';
+import { couldFoundAgain, sizeToJudge, whyNotGrow } from '../raft/founders.js';
 import { restoreRaft } from '../raft/state.js';
 import { openTurn } from '../raft/turn.js';
 import { versionsAfter, type Code } from './code.js';
 import { putSelf } from './records.js';
-import { firstReplica } from './replica.js';
+import { firstReplica, type Replica } from './replica.js';
+import { changeRoster, nodeOf, stayingNodes, type RosterChange } from './roster.js';
 import { beginSnapshot, writePart } from './snapshots.js';
-import { post, type ReplicatedState, type Work } from './state.js';
+import { post, type Body, type Message, type ReplicatedState, type Unsent, type Work } from './state.js';
 
 /** In election timeouts. A single founder whose folder was emptied has no founder to ask, so it waits for nodes that were added since. */
 const LONE_WAIT = 4;
 
 export function joinCluster({ state, group, changes }: Work, cluster: number): void {
   state.cluster = cluster;
+  state.heard = Object.fromEntries(
+    Object.entries(state.heard).filter(([, heard]) => !isForeign(cluster, heard.cluster)),
+  );
   state.selfWrite = group.context.write;
   changes.push(putSelf(group.raft.self, cluster));
+}
+
+function isForeign(own: number, other: number): boolean {
+  return own !== 0 && other !== 0 && own !== other;
+}
+
+/** Notes whether the sender belongs to another cluster, and returns that. Nothing else of such a message counts. */
+export function noteStranger({ state }: Work, { cluster, from }: Message): boolean {
+  const { strangers = [] } = state;
+  const node = nodeOf(from);
+  const isStranger = isForeign(state.cluster, cluster);
+  if (isStranger !== strangers.includes(node))
+    state.strangers = isStranger ? [...strangers, node] : strangers.filter((other) => other !== node);
+  return isStranger;
+}
+
+/** A node of another cluster gets no data. The question finds the member when it is back at that address. */
+export function bodyFor({ strangers }: Work['state'], { to, body }: Unsent): Body {
+  return strangers?.includes(nodeOf(to)) === true && body.type !== 'Identity' ? { type: 'Identify' } : body;
+}
+
+/** Why the cluster may not make this change: the flags of a member could then create a second cluster. */
+export function whyUnsafeGrowth(
+  { state, node: self }: Work,
+  { roster }: Replica,
+  change: RosterChange,
+): string | undefined {
+  const changed = changeRoster(roster, change);
+  if (typeof changed === 'string') return undefined;
+  const [before, after] = [stayingNodes(roster), stayingNodes(changed)];
+  const size = sizeToJudge(
+    before.length,
+    after.length,
+    after.some((node) => !before.includes(node)),
+  );
+  const foundersOf = (node: number): number =>
+    node === self ? state.founders.length : (state.heard[node]?.founders ?? 0);
+  const nodes = before.filter((node) => couldFoundAgain(foundersOf(node), size));
+  return nodes.length === 0 ? undefined : whyNotGrow(nodes, size);
 }
 
 export function tryFounding(work: Work, mayAsk: boolean): void {

@@ -10,7 +10,7 @@ import { wallOfQuorum } from './clocks.js';
 import type { Lead } from './lead.js';
 import { retry, type Answer, type Asker } from './protocol.js';
 import { DEEPEST, encodeAnswer, type Replica } from './replica.js';
-import { nodeOf } from './roster.js';
+import { nodeOf, stayingNodes } from './roster.js';
 import { post, type Work } from './state.js';
 
 /** Whether this node knows that an upgrade with this feature is finalized. */
@@ -98,9 +98,6 @@ export function allHaveOurCode(work: Work, replica: Replica): boolean {
       (heard?.version === code.version && now.monotonic - heard.at < state.tuning.electionTimeoutMs)
     );
   };
-  const nodes = [
-    ...replica.roster.flatMap(({ node, role }) => (role === 'leaving' ? [] : node)),
-    ...work.group.raft.peers.map(({ peer }) => nodeOf(peer)),
-  ];
+  const nodes = [...stayingNodes(replica.roster), ...work.group.raft.peers.map(({ peer }) => nodeOf(peer))];
   return nodes.every(hasIt);
 }

@@ -24,9 +24,9 @@ import { drawElectionTimeout, openTurn } from '../raft/turn.js';
 import { endTransfers, offerSnapshot, partReceived, partWanted, snapshotOffered } from './catch-up.js';
 import { codeAt, type Code } from './code.js';
 import { bytesOf, digestOf } from './contents.js';
-import { joinCluster, tryFounding } from './founding.js';
+import { bodyFor, joinCluster, noteStranger, tryFounding } from './founding.js';
 import type { HostFacts } from './host-facts.js';
-import { replicaOf } from './leading.js';
+import { hasFeature, replicaOf } from './leading.js';
 import { MAX_STATE_BYTES } from './limits.js';
 import { allowForLongTurn, busyMsOf } from './long-turns.js';
 import { followRoster } from './members.js';
@@ -249,6 +249,8 @@ function messageReceived(work: Work, message: Message): void {
   const { state, group } = work;
   const { cluster, from, to, busyMs, body } = message;
   if (message.isToPassOn === true) return passOn(work, message);
+  if (noteStranger(work, message))
+    return body.type === 'Identity' ? undefined : post(work, from, { type: 'Identity' });
   if (isOutdated(work, message)) return post(work, from, { type: 'Identity' });
   noteSender(work, message);
   if (body.type === 'Identity') return;
@@ -273,7 +275,7 @@ function messageReceived(work: Work, message: Message): void {
 }
 
 function noteSender({ state, now }: Work, message: Message): void {
-  const { cluster, from, to, version, wall, heap, diskFullAtBytes, busyMs } = message;
+  const { cluster, from, to, version, wall, heap, diskFullAtBytes, founders, busyMs } = message;
   // A late message from before the sender joined must not hide that it has.
   if (cluster !== 0 || state.heard[nodeOf(from)]?.from !== from || state.heard[nodeOf(from)]?.cluster === 0)
     state.heard = {
@@ -286,6 +288,7 @@ function noteSender({ state, now }: Work, message: Message): void {
         wall,
         heap,
         ...(diskFullAtBytes !== undefined && { diskFullAtBytes }),
+        ...(founders !== undefined && { founders }),
         ...(busyMs && { busyMs }),
         at: now.monotonic,
       },
@@ -368,9 +371,11 @@ function sendDurable(work: Work): void {
   const unsent: Unsent[] = [];
   const busyMs = busyMsOf(work);
   const diskFullAtBytes = state.host.diskFullAtBytes;
+  const founders = hasFeature(work, 'reportedFounders') ? state.founders.length : 0;
   if (busyMs !== undefined) excuseLinks(work, membersOf(group.raft.config), busyMs);
   for (const each of [...state.unsent, ...work.outgoing]) {
-    const { to, body, after } = each;
+    const { to, after } = each;
+    const body = bodyFor(state, each);
     if (Math.max(after, state.selfWrite) > state.durableWrite) unsent.push(each);
     else if (nodeOf(to) !== work.node) {
       const via = body.type === 'Probe' ? undefined : detourTo(state.health, to);
@@ -385,6 +390,7 @@ function sendDurable(work: Work): void {
         digest: state.digest,
         heap: state.host.heap,
         ...(diskFullAtBytes !== undefined && { diskFullAtBytes }),
+        ...(founders > 0 && { founders }),
         ...(busyMs && { busyMs }),
         marks: marksFor(work, to, body),
         ...(via !== undefined && { isToPassOn: true }),

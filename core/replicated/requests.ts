@@ -12,7 +12,7 @@ import { busyUntil } from '../raft/pause.js';
 import { requestRead } from '../raft/read-index.js';
 import { propose } from '../raft/replication.js';
 import { attemptEnded } from './calls.js';
-import { whyNoLeader } from './founding.js';
+import { whyNoLeader, whyUnsafeGrowth } from './founding.js';
 import { withReport } from './host-facts.js';
 import type { OpenRead } from './lead.js';
 import { endFormerLead, replicaOf, respond, wallOfMajority } from './leading.js';
@@ -96,6 +96,8 @@ export function serve(
     return requestRead(group, state.lastRead);
   }
   if ('command' in request || 'commands' in request) return enqueue(work, asker, request, text.length);
+  const unsafe = 'change' in request ? whyUnsafeGrowth(work, replicaOf(work), request.change) : undefined;
+  if (unsafe !== undefined) return respond(work, asker, encodeAnswer(refused('limitReached', unsafe)));
   const proposal = propose(group, encodeChange(wallOfMajority(work), replicaOf(work), text));
   if (proposal.type === 'Refused') respond(work, asker, encodeAnswer(retry(proposal.why)));
   else state.proposed = fifoPush(state.proposed, { index: proposal.index, term: proposal.term, asker });

@@ -35,6 +35,10 @@ export function nodeOf(member: number): NodeId {
   return (member % (MAX_NODE + 1)) as NodeId;
 }
 
+export function stayingNodes(roster: readonly RosterMember[]): readonly number[] {
+  return roster.flatMap(({ node, role }) => (role === 'leaving' ? [] : node));
+}
+
 /** The roster after a change, or why the change is refused. A repeated change gives an equal roster. */
 export function changeRoster(
   roster: readonly RosterMember[],

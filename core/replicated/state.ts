@@ -75,6 +75,8 @@ export interface Message {
   readonly heap: Heap;
   /** Of the sender's `HostFacts`, from cluster version 9 on. */
   readonly diskFullAtBytes?: number;
+  /** How many founders the sender's flags name; absent for none. From cluster version 10 on. */
+  readonly founders?: number;
   /** The leader may be silent for this long (`long-turns.ts`). */
   readonly busyMs?: number;
   /** The sender's mark comes first. */
@@ -127,7 +129,10 @@ export interface ReplicatedState {
   /** The member id of the cluster's creator; 0 until the folder belongs to a cluster. */
   readonly cluster: number;
   readonly marks: Marks;
+  /** By node. Once this folder belongs to a cluster, it has no node of another one. */
   readonly heard: Readonly<Record<number, Heard>>;
+  /** The nodes whose last message came from another cluster. They are only asked for their identity. */
+  readonly strangers?: readonly number[] | undefined;
   /** Absent until the first round of probes, and on a node without peers. */
   readonly health?: Health | undefined;
   readonly raft: RaftState<Replica>;

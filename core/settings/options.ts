@@ -24,6 +24,8 @@ export interface NodeOptions extends NodeTuning {
    * cluster. They apply until the log has a newer configuration.
    */
   readonly voters: readonly NodeId[];
+  /** The nodes of `--peers` at this start, if the folder has stored other `voters`. @internal */
+  readonly named?: readonly NodeId[];
   /** Where each of the voters listens for the others, in their order; absent where the host needs none. */
   readonly addresses?: readonly string[];
   /** The id of each voter's data folder, in their order; absent if identities are not checked. The node fills it in itself. */
@@ -202,6 +204,13 @@ function problemsWithMembers(options: FullNodeOptions): readonly string[] {
   const joins = voters.length === 0 && meta;
   if (options.checksIdentity === true) {
     if (!meta) problems.push('checksIdentity needs meta: the roster records the data folder of each member');
+    const without = voters.filter(
+      (node) => node !== options.node && options.bootstrapWithout?.includes(node),
+    );
+    if (without.length > 0 && 2 * without.length >= voters.length)
+      problems.push(
+        `bootstrapWithout (--bootstrap-without) must leave a majority of the ${voters.length} nodes, because fewer cannot elect a leader: name fewer nodes`,
+      );
     const large = [options.node, ...voters].find((node) => node >= FIRST_REJOINED_ID);
     if (large !== undefined) {
       problems.push(

@@ -2,6 +2,9 @@
  * The features that change what nodes send, propose or store, each with the cluster version that enables it. The previous release
  * must not meet them, so each has a gate. When a version becomes `PREVIOUS_VERSION`, its features and their gates are deleted.
  */
-export const FEATURES = {} as const;
+export const FEATURES = {
+  // A node tells the leader how many nodes its flags need for a new cluster, and a cluster that would outgrow them refuses to grow.
+  reportedFounders: 10,
+} as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -6,6 +6,8 @@
 import { withDamagedChunks } from '../../core/actors/background-writer/journal.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
 import { storedRoster } from '../../core/node/restore.js';
+import type { NodeState } from '../../core/node/state.js';
+import { whyNotStart } from '../../core/raft/founders.js';
 import { nodeOfMember } from '../../core/placement/member-id.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeOptions, ThreadedNodeOptions } from '../../core/settings/options.js';
@@ -17,6 +19,7 @@ import type { ScrubbedData } from '../adapter/storage/open-data.js';
 import type { Log } from '../adapter/support/log.js';
 import { isLittleMemory, memoryLimit } from '../adapter/support/memory-limit.js';
 import type { OpenParts } from '../adapter/support/open-parts.js';
+import { StartRefused } from '../adapter/support/start-refused.js';
 import { openNodeData } from './assembly.js';
 import { nodeCapture } from './capture.js';
 import { nodeOptionsOf, type ServerOptions } from './server-options.js';
@@ -59,12 +62,20 @@ export async function openServerData(
   const nodeOptions = {
     ...nodeOptionsOf(options, storage.identity.voters, supervisor),
     ...upgrade.nodeOptions,
+    named: asked.voters,
   };
   warnOfOtherVoters(asked, nodeOptions, log);
   const capture = options.record && nodeCapture(nodeOptions, options.record.isRedacted === true);
   const recorder = capture && (await openRecorder(capture, options, sourceFor));
   parts.add('recorder', recorder?.close);
   return { storage, stored, upgrade, nodeOptions, machineOptions: capture?.options ?? nodeOptions, recorder };
+}
+
+/** @throws StartRefused if this member's flags would create a second cluster after the loss of its folder. */
+export function refuseUnsafeFlags({ node, voters }: NodeOptions, { identity, membership }: NodeState): void {
+  const members = membership.book?.members.length ?? voters.length;
+  const why = whyNotStart(node, identity?.foundsWith ?? 0, members);
+  if (why !== undefined) throw new StartRefused(why);
 }
 
 /** Until the members change, no roster is stored, and only `--peers` has the addresses. */

@@ -152,7 +152,7 @@ export function nodeOptionsOf(
     bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),
     node: nodeId(options.node),
     voters,
-    addresses: voters.map((id) => formatKnown(options.peers.get(id))),
+    addresses: voters.map((id) => formatKnown(addressOf(options, id))),
     partitions: options.partitions,
     ...(threads === 1 ? {} : { threads }),
     ...(options.zone ? { zone: options.zone } : {}),
@@ -164,6 +164,11 @@ export function nodeOptionsOf(
       isRecordable ? [] : [`a node with a recorder has one thread, but threads is ${threads}`],
     ),
   );
+}
+
+/** A founder that now starts with `--join` knows only its own address. */
+function addressOf({ peers, node, advertised, peerAddress }: ServerOptions, id: number): Address | undefined {
+  return peers.get(id) ?? (id === node ? (advertised ?? peerAddress) : undefined);
 }
 
 function formatKnown(address: Address | undefined): string {

@@ -80,6 +80,7 @@ export async function openServerPeers(
     threads?.follow(state);
     upgrade.follow(state, transport);
     followPeers(state);
+    transport.setRelayPeers(state.identity?.verified);
   };
   return { threads, transport, follow };
 }

@@ -52,7 +52,7 @@ import { watchLeadership } from './observe/leader-watch.js';
 import { watchMembership } from './observe/member-watch.js';
 import { watchStall } from './observe/stall-watch.js';
 import type { RetentionNode } from './retention/node.js';
-import { openServerData, type ServerData } from './server-data.js';
+import { openServerData, refuseUnsafeFlags, type ServerData } from './server-data.js';
 import { warnOfLargeCache } from './memory.js';
 import { nodeOptionsOf, SERVER, type ServerOptions } from './server-options.js';
 import { openServerPeers, type PeerHooks, type ServerPeers } from './server-peers.js';
@@ -317,6 +317,12 @@ function run(
     },
     parts,
   );
+  refuseUnsafeFlags(nodeOptions, host.state());
+  // The request is rejected only when the node stops.
+  transport.followProcesses((node) => {
+    if (nodeOptions.checksIdentity === true)
+      host.request(hostRequest({ type: 'ReportProcess', node })).catch(() => undefined);
+  });
   late.host = host;
   late.halt = () => {
     host.stop();

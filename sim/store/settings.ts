@@ -141,6 +141,7 @@ export type NodeSettings = Pick<FullTuning, keyof typeof WITHOUT_FEATURES> &
     NodeOptions,
     | 'node'
     | 'voters'
+    | 'named'
     | 'addresses'
     | 'zone'
     | 'storages'

@@ -25,9 +25,11 @@ import { uniqueId } from '../unique-id.js';
 import { rosterOf } from '../views.js';
 import { exceptions, isSameCluster, newestRoster } from './clusters.js';
 import { enrol, isInUse, isOlderThanIds } from './enrolling.js';
+import { askSoon } from './peers.js';
 import {
   IDENTITY_RECORD,
   isFounder,
+  mayFound,
   storedIdentity,
   withProgress,
   type Identity,
@@ -40,8 +42,6 @@ export function receive(turn: Turn, own: IdentityActor, message: ToIdentity): vo
   switch (message.type) {
     case 'MessageReceived':
       return messageReceived(turn, own, message.from, message.message);
-    case 'MemberMet':
-      return memberMet(turn, own, message.from);
     case 'RosterChanged':
       return rosterChanged(turn, own);
     case 'Refuse':
@@ -119,8 +119,9 @@ function askOthers(turn: Turn, own: IdentityActor): void {
   const { storage, cluster, member, progress, address } = state;
   const isDone = !turn.isMuted && isRecorded(turn, state);
   const askAt = monotonicMs(now.monotonic + 2 * options.heartbeatIntervalMs);
-  own.state = { ...state, askAt: isDone ? undefined : askAt };
-  if (isDone) return;
+  const others = isDone ? state.met.filter((node) => !state.verified.includes(node)) : othersOf(turn, state);
+  const met = state.phase === 'running' ? [] : state.met;
+  own.state = { ...state, met, askAt: isDone && others.length === 0 ? undefined : askAt };
   const ask: IdentityAsk = {
     type: 'IdentityAsk',
     storage,
@@ -130,9 +131,9 @@ function askOthers(turn: Turn, own: IdentityActor): void {
     address,
     run: turn.incarnation,
   };
-  for (const other of othersOf(turn, state)) sendWhenDurable(turn, other, ask);
+  for (const other of others) sendWhenDurable(turn, other, ask);
   // Handle the request locally too, because this node may be the leader of the meta partition.
-  if (!turn.isMuted) enrol(turn, state.node, ask);
+  if (!isDone && !turn.isMuted) enrol(turn, state.node, ask);
 }
 
 /** Whether the roster names this node's folder, or does not name this node at all. */
@@ -172,14 +173,6 @@ function othersOf(turn: Turn, { node, named, met, answers }: Identity): readonly
   return [...all].sort((a, b) => a - b);
 }
 
-/** A message for a member has reached a node that is not a member yet. Its sender may know the node's identity. */
-function memberMet(turn: Turn, own: IdentityActor, from: NodeId): void {
-  const { state } = own;
-  if (state === undefined || state.phase === 'refused' || state.phase === 'running') return;
-  if (othersOf(turn, state).includes(from)) return;
-  own.state = { ...state, met: [...state.met, from], askAt: turn.now.monotonic };
-}
-
 // Answering the identity questions of peers.
 
 function asked(turn: Turn, own: IdentityActor, state: Identity, from: NodeId, ask: IdentityAsk): void {
@@ -192,7 +185,8 @@ function asked(turn: Turn, own: IdentityActor, state: Identity, from: NodeId, as
     known.storage !== ask.storage &&
     !isOlderThanIds(known, ask) &&
     isInUse(turn, known.node);
-  if (turn.isMuted) memberMet(turn, own, from);
+  // The sender may know this node's identity.
+  if (turn.isMuted) askSoon(turn, own, from);
   else {
     if (isOurs) enrol(turn, from, ask);
     if (isOurs && ask.member !== NO_NODE) heardProgress(turn, own, from, ask.member, ask.progress);
@@ -203,7 +197,7 @@ function asked(turn: Turn, own: IdentityActor, state: Identity, from: NodeId, as
     storage: state.storage,
     cluster: state.cluster,
     member: state.member,
-    holdsData: state.member !== NO_NODE || state.isStale,
+    holdsData: !mayFound(state),
     progress: state.heard.find(({ member }) => member === ask.member)?.progress ?? 0,
     isInUse: inUse,
     without: options.bootstrapWithout ?? [],
@@ -218,7 +212,7 @@ function asked(turn: Turn, own: IdentityActor, state: Identity, from: NodeId, as
 function noteStranger(
   own: IdentityActor,
   node: NodeId,
-  { storage, cluster }: IdentityAsk,
+  { storage, cluster }: IdentityAsk | IdentityAnswer,
   why: Stranger['why'] | undefined,
 ): void {
   const { state } = own;
@@ -312,13 +306,17 @@ function answered(
   answer: IdentityAnswer,
 ): void {
   // The node may have become running earlier in this turn.
-  if (state.phase === 'running') return;
+  if (state.phase === 'running') {
+    if (!isSameCluster(state.cluster, answer.cluster)) noteStranger(own, from, answer, 'other cluster');
+    return;
+  }
   // A late answer to an earlier run can say that a folder is empty, although that run has created a cluster with it since. It can
   // also have less progress than that run went on to report.
   if (answer.run !== undefined && answer.run !== turn.incarnation) return;
   const others = state.answers.filter(({ node }) => node !== from);
   const answers = [...others, { node: from, answer }].sort((a, b) => a.node - b.node);
-  own.state = { ...state, answers };
+  const hasOthers = answer.roster?.members.some(({ node }) => !state.named.includes(nodeOfMember(node)));
+  own.state = { ...state, answers, hasMetCluster: state.hasMetCluster || hasOthers === true };
   decide(turn, own);
 }
 
@@ -340,7 +338,7 @@ function seek(turn: Turn, own: IdentityActor, state: Identity): void {
     const since = roster?.version ?? 0;
     return takePart(turn, own, { ...state, cluster, member: known.node, founders: began, since });
   }
-  if (members.length > 0 || state.isStale) return;
+  if (members.length > 0 || !mayFound(state)) return;
   const founders = foundersOf(turn, state);
   if (founders === undefined) return;
   const cluster = uniqueId(`cluster of ${turn.incarnation}`, turn.entropy);
@@ -352,7 +350,7 @@ function foundersOf(turn: Turn, state: Identity): readonly Founder[] | undefined
   const { node, storage, named, answers } = state;
   const without = exceptions(turn.options, state);
   const needed = named.filter((other) => !without.includes(other));
-  if (needed[0] !== node) return undefined;
+  if (needed[0] !== node || 2 * needed.length <= named.length) return undefined;
   const founders: Founder[] = [];
   for (const other of named) {
     const heard = answers.find((one) => one.node === other)?.answer;
@@ -429,7 +427,8 @@ function takePart(turn: Turn, own: IdentityActor, state: Identity): void {
     phase: 'running',
     isStale: false,
     answers: [],
-    met: [],
+    // The peers of a new member have not seen it with their cluster id yet.
+    met: state.phase === 'seeking' ? othersOf(turn, state) : [],
     keys: [],
     // Ask the peers once more, so that the leader records this folder if the roster does not name it yet.
     askAt: turn.now.monotonic,

@@ -37,6 +37,12 @@ export interface Identity extends Omit<StoredIdentity, 'type'> {
   /** The voters that this node was started with, itself included, and where the others reach this node. */
   readonly named: readonly NodeId[];
   readonly address: string;
+  /** How many nodes with empty folders would create a cluster by this node's flags (`raft/founders.ts`). */
+  readonly foundsWith: number;
+  /** True once this node has seen a roster with members that its flags do not name. It then creates no cluster. */
+  readonly hasMetCluster: boolean;
+  /** The nodes that have shown this cluster's id (`peers.ts`). */
+  readonly verified: readonly NodeId[];
   /**
    * A number that grows with every write of this node's groups: the sum over them of terms, votes, log segments and
    * snapshot indexes. The same when it is computed from what the disk holds.
@@ -44,7 +50,7 @@ export interface Identity extends Omit<StoredIdentity, 'type'> {
   readonly progress: number;
   /** The peers' answers about this node's identity since it started; empty when running. */
   readonly answers: readonly HeardIdentity[];
-  /** Unknown nodes that have sent messages to this node, and are asked about its identity too; empty when running. */
+  /** Further nodes to ask, because a message from or to them was dropped. A running node asks them once. */
   readonly met: readonly NodeId[];
   /** The nodes whose data folders this cluster has refused, with the reasons. */
   readonly strangers: readonly Stranger[];
@@ -90,10 +96,11 @@ export function isMuted({ identity }: { readonly identity?: Identity | undefined
 
 /** The identity of a node at its start, from its storage. */
 export function recoverIdentity(
-  { node, voters, addresses }: NodeOptions,
+  options: NodeOptions,
   stored: readonly StoredRecord<Stored>[],
   newStorage: string,
 ): Identity {
+  const { node, voters, addresses } = options;
   const keys = stored.filter(({ value }) => isOfGroup(value)).map(({ key }) => key);
   const found = stored.map(({ value }) => value).find((value) => value.type === 'Identity');
   // A folder that has data but no identity record was written by an older release. It counts as a member under the node's own id.
@@ -121,6 +128,9 @@ export function recoverIdentity(
     phase: known.node !== node ? 'refused' : known.member === NO_NODE ? 'seeking' : 'checking',
     named: voters,
     address: addresses?.[voters.indexOf(node)] ?? '',
+    foundsWith: foundersNeeded(options),
+    hasMetCluster: false,
+    verified: [],
     progress: 0,
     answers: [],
     met: [],
@@ -132,6 +142,16 @@ export function recoverIdentity(
     isUnsaved: found === undefined,
     keys,
   };
+}
+
+/** How many nodes with empty folders would create a cluster by these options. */
+export function foundersNeeded({ node, voters, named = voters, bootstrapWithout = [] }: NodeOptions): number {
+  return named.filter((other) => other === node || !bootstrapWithout.includes(other)).length;
+}
+
+/** Whether this node's folder may be part of a new cluster. That of a node that is to join may not. */
+export function mayFound({ member, isStale, hasMetCluster, named }: Identity): boolean {
+  return member === NO_NODE && !isStale && !hasMetCluster && named.length > 0;
 }
 
 export function storedIdentity(identity: Identity): StoredIdentity {

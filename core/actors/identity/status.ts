@@ -2,7 +2,7 @@
 
 import { NO_NODE, type NodeId } from '../../machine/units.js';
 import { exceptions, isSameCluster, newestRoster } from './clusters.js';
-import type { Identity } from './state.js';
+import { mayFound, type Identity } from './state.js';
 import { nodeOfMember, REJOINING_IDS } from '../../placement/member-id.js';
 import type { NodeOptions } from '../../settings/options.js';
 import { memberOfNode, nameNodes, rosterVoters, type Roster } from '../../placement/roster.js';
@@ -98,10 +98,24 @@ function describeSeeking(options: NodeOptions, identity: Identity): Described {
     const reason = `node ${node} waits to be taken into the cluster, with \`wavetank members add\``;
     return { phase: 'waiting', reason, missing };
   }
+  const unwilling = answers.filter(({ answer }) => answer.holdsData).map((one) => one.node);
+  if (!mayFound(identity)) unwilling.push(node);
+  if (unwilling.length > 0) {
+    const reason = `${lost}, and a cluster exists already, according to ${nameNodes(unwilling)}. Start this node with --join and the address of a member`;
+    return { phase: 'waiting', reason, missing: [] };
+  }
+  if (missing.length === 0 && 2 * named.filter((other) => without.includes(other)).length >= named.length) {
+    const reason = `the nodes were started with different lists in --bootstrap-without, which together leave no majority: restart them with one list`;
+    return { phase: 'waiting', reason, missing };
+  }
   if (missing.length === 0) return { phase: 'starting', reason: 'the nodes create a cluster', missing };
+  const instead =
+    2 * missing.length < named.length
+      ? `; only if no data ever was there, start node ${node} once with \`--bootstrap-without ${missing.join(',')}\``
+      : '';
   const reason =
     `${lost}, and ${nameNodes(missing)} ${missing.length === 1 ? 'does' : 'do'} not answer and may hold the cluster's data. ` +
-    `Start ${missing.length === 1 ? 'it' : 'them'}; only if no data ever was there, start node ${node} with \`--bootstrap-without ${missing.join(',')}\``;
+    `Start ${missing.length === 1 ? 'it' : 'them'}${instead}`;
   return { phase: 'waiting', reason, missing };
 }
 

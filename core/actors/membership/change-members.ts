@@ -2,9 +2,12 @@
 
 import { unreachable } from '../../machine/assert.js';
 import { monotonicMs } from '../../machine/units.js';
-import type { ChangeMembers } from '../../messages/admin.js';
+import type { AdminAnswer, ChangeMembers } from '../../messages/admin.js';
 import type { ForwardResult } from '../../messages/node-message.js';
-import { META_GROUP, type Roster, rosterVoters } from '../../placement/roster.js';
+import { nodeOfMember } from '../../placement/member-id.js';
+import { memberOf, META_GROUP, type Roster, rosterVoters } from '../../placement/roster.js';
+import { couldFoundAgain, sizeToJudge, whyNotGrow } from '../../raft/founders.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { KeyValueCode } from '../../operations/command.js';
 import type { Turn } from '../turn.js';
 import { groupView, rosterOf } from '../views.js';
@@ -12,7 +15,7 @@ import { changedRoster, changeOfMembers, obstacleTo, type Judged } from './admin
 import { maintainAt } from './groups-to-reconcile.js';
 import { knowsNewestRoster, writeRoster } from './roster-writing.js';
 import type { AdminTask, MemberSurvey, MembershipActor } from './state.js';
-import { finish, keep, saveTask, taskNumbered } from './tasks.js';
+import { finish, keep, refusedAnswer, saveTask, taskNumbered } from './tasks.js';
 import { undoneChange } from './undoing.js';
 import { drainFor, withoutPlaced } from './draining.js';
 import { mapVersion } from '../../placement/partition-map.js';
@@ -33,6 +36,8 @@ export function changeMembers(
   const undone = undoneChange(roster, command, unplaced, partition, turn.options);
   const judged = undone ?? changedRoster(roster, command);
   if (judged.type !== 'Change') return conclude(turn, own, task, judged, roster);
+  const unsafe = unsafeGrowth(turn, task, judged.roster, reports);
+  if (unsafe !== undefined) return finish(turn, own, task, unsafe);
   const obstacle =
     undone === undefined
       ? obstacleTo(roster, judged.roster, command, unplaced, turn.options.maxPromotionLag)
@@ -53,6 +58,28 @@ export function changeMembers(
   maintainAt(own, task.deadline);
   const summary = judged.summary + warningOf(turn, roster, judged.roster);
   writeRoster(turn, own, expecting(turn, judged.roster), { task: task.number, summary });
+}
+
+/** Refuses to grow while the flags of a member could create a second cluster beside the larger one. */
+function unsafeGrowth(
+  turn: Turn,
+  { origin }: AdminTask,
+  next: Roster,
+  reports: readonly MemberSurvey[],
+): AdminAnswer | undefined {
+  const roster = rosterOf(turn);
+  const addsNodes = next.members.some(({ node }) => memberOf(roster, node) === undefined);
+  const size = sizeToJudge(roster.members.length, next.members.length, addsNodes);
+  const nodes = reports
+    .filter(({ foundsWith = 0 }) => couldFoundAgain(foundsWith, size))
+    .map(({ node }) => nodeOfMember(node))
+    .sort((a, b) => a - b);
+  if (nodes.length === 0) return undefined;
+  const reason = whyNotGrow(nodes, size);
+  // The previous release cannot read this refusal.
+  if (origin.type === 'Node' && !isEnabled(turn, 'reportedFounders'))
+    return refusedAnswer(turn, 'FixedMembership', reason);
+  return { ...refusedAnswer(turn, 'CouldFoundAgain', reason), nodes };
 }
 
 function warningOf({ options: { replicationFactor } }: Turn, before: Roster, after: Roster): string {

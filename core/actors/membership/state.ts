@@ -113,6 +113,7 @@ export interface MemberSurvey {
   readonly clusterVersion?: number;
   readonly newestVersion?: number;
   readonly damagedGroups?: readonly GroupId[];
+  readonly foundsWith?: number;
 }
 
 /** Whether this node hands over what it leads. */

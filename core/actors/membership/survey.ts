@@ -6,6 +6,7 @@ import type { SurveyAnswer, SurveyAsk } from '../../messages/node-message.js';
 import { listed } from '../../machine/listed.js';
 import { META_GROUP } from '../../placement/roster.js';
 import { newestOf } from '../../raft/state.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { needsCopy } from '../damage.js';
 import { sendAtOnce } from '../outbox.js';
 import type { Turn } from '../turn.js';
@@ -23,7 +24,13 @@ export function beginSurvey(turn: Turn, own: MembershipActor, task: AdminTask): 
   const { options, now, isMuted } = turn;
   const number = takeNumber(own);
   const reports: readonly MemberSurvey[] = [
-    { node: options.node, groups: reportLed(turn), isMuted, ...reportedVersions(turn) },
+    {
+      node: options.node,
+      groups: reportLed(turn),
+      isMuted,
+      ...reportedVersions(turn),
+      ...reportedFlags(turn),
+    },
   ];
   const { monotonic } = now;
   keep(turn, own, task, { type: 'Survey', number, begunAt: monotonic, askedAt: monotonic, reports });
@@ -71,7 +78,13 @@ export function surveyAsked(turn: Turn, from: NodeId, { survey, asksVersions }: 
     isMuted,
     ...(asksVersions && reportedVersions(turn)),
     ...(damagedGroups.length > 0 && { damagedGroups }),
+    ...(isEnabled(turn, 'reportedFounders') && reportedFlags(turn)),
   });
+}
+
+function reportedFlags({ published }: Turn): Pick<MemberSurvey, 'foundsWith'> {
+  const { foundsWith = 0 } = published.identity.state ?? {};
+  return foundsWith === 0 ? {} : { foundsWith };
 }
 
 export function surveyAnswered(turn: Turn, own: MembershipActor, from: NodeId, message: SurveyAnswer): void {
@@ -81,7 +94,7 @@ export function surveyAnswered(turn: Turn, own: MembershipActor, from: NodeId, m
   const { stage } = task;
   if (String(stage.number) !== survey) return;
   const others = stage.reports.filter((report) => report.node !== from);
-  const { groups, isMuted, clusterVersion, newestVersion, damagedGroups } = message;
+  const { groups, isMuted, clusterVersion, newestVersion, damagedGroups, foundsWith } = message;
   const versions = clusterVersion !== undefined &&
     newestVersion !== undefined && { clusterVersion, newestVersion };
   const report = {
@@ -90,6 +103,7 @@ export function surveyAnswered(turn: Turn, own: MembershipActor, from: NodeId, m
     isMuted,
     ...versions,
     ...(damagedGroups && { damagedGroups }),
+    ...(foundsWith !== undefined && { foundsWith }),
   };
   keep(turn, own, task, { ...stage, reports: [...others, report] });
   // Let the maintenance alarm evaluate the answers, so that this happens in only one place.

@@ -81,6 +81,7 @@ const SURVEY_ANSWER = message<SurveyAnswer>('SurveyAnswer', {
   clusterVersion: optional(unsigned(5)), // If requested: the cluster version on its disk, and the newest that its program knows.
   newestVersion: optional(unsigned(6)),
   damagedGroups: optional(list(7)), // The groups in which the sender waits for a copy of the state.
+  foundsWith: optional(unsigned(8)), // How many nodes with empty folders would create a cluster by the sender's flags.
 });
 
 /** A node that joins. */
@@ -136,6 +137,7 @@ const ADMIN_ANSWER = message<Omit<AdminAnswer, 'report'>>('AdminAnswer', {
   version: unsigned(4), // The version of the roster that the answer refers to.
   placement: optionalPart(5, PLACEMENT_REPORT),
   generation: explicitUnsigned(6), // The generation of the partition's record in the partition map, for a command about a partition.
+  nodes: optional(list(7)), // The nodes that a refusal is about.
 });
 
 /** The answer to an AdminForward. A node that does not lead the group leaves `answer` out. */

@@ -41,6 +41,11 @@ export interface Transport<Message> extends TransportPort<Message> {
   renew(): void;
   /** The listener gets the hello of each accepted peer, before any message of that connection. @internal */
   followHellos(listener: (hello: Hello) => void): void;
+  /**
+   * The listener gets the id of a peer whenever a connection reaches another process than the one that has last connected under that
+   * id, before any message of that connection. @internal
+   */
+  followProcesses(listener: (peer: NodeId) => void): void;
   /** The hello of a peer to which this node is connected now. @internal */
   helloOf(peer: NodeId): Hello | undefined;
   /** Why at least half of the nodes that answer, counting this one, do not talk to it; undefined if they do. @internal */
@@ -76,6 +81,9 @@ export async function openTransport<Message>(
   let isUpgraded = options.isUpgraded === true;
   let isStarted = false;
   const helloListeners: ((hello: Hello) => void)[] = [];
+  const processListeners: ((peer: NodeId) => void)[] = [];
+  /** The `run` of the process that has last connected under each node id. */
+  const senders = new Map<number, string>();
   let supervision: PeerListener | undefined;
   let receive: ((from: NodeId, messages: readonly Message[]) => void) | undefined;
 
@@ -99,6 +107,8 @@ export async function openTransport<Message>(
   function learn(said: Hello): void {
     if (said.client !== '') clientUrls.set(nodeId(said.node), said.client);
     for (const listener of helloListeners) listener(said);
+    if (senders.get(said.node) === said.run) return;
+    for (const listener of processListeners) listener(nodeId(said.node));
   }
 
   /** Decodes a frame and delivers its messages. Returns the reason if it cannot be decoded. */
@@ -136,6 +146,7 @@ export async function openTransport<Message>(
     log,
     greeted(said) {
       learn(said);
+      senders.set(said.node, said.run);
       supervision?.connected();
       links.came(nodeId(said.node), options.isOpen === true ? parseAddress(said.address) : undefined);
     },
@@ -170,6 +181,7 @@ export async function openTransport<Message>(
       links.renew();
     },
     followHellos: (listener) => void helloListeners.push(listener),
+    followProcesses: (listener) => void processListeners.push(listener),
     helloOf: links.helloOf,
     whyRefused: links.whyRefused,
     tried: links.tried,

@@ -7,6 +7,7 @@ import { writeValue } from '../../../core/data/tagged-json.js';
 import { withListsByEntry } from '../../../core/machine/list-layout.js';
 import type { Machine, StoredRecord } from '../../../core/machine/machine.js';
 import { nodeId } from '../../../core/machine/units.js';
+import { whyNotStart } from '../../../core/raft/founders.js';
 import { withMeter, type Code } from '../../../core/replicated/code.js';
 import { MAX_KEY_LENGTH, MAX_NODE } from '../../../core/replicated/limits.js';
 import { createReplicatedMachine } from '../../../core/replicated/machine.js';
@@ -18,7 +19,7 @@ import {
   type ClientRequest,
 } from '../../../core/replicated/protocol.js';
 import { isPartKey } from '../../../core/replicated/records.js';
-import type { RosterMember } from '../../../core/replicated/roster.js';
+import { stayingNodes, type RosterMember } from '../../../core/replicated/roster.js';
 import type { ReplicatedState, Tuning } from '../../../core/replicated/state.js';
 import { storedMembers } from '../../../core/replicated/stored-members.js';
 import { longWaitMsOf } from '../../../core/replicated/watches.js';
@@ -28,7 +29,7 @@ import type { AnySystem, Deployment } from '../../../sim/system/system.js';
 import type { Executor } from '../../adapter/host/effect-executor.js';
 import type { HeapAdvice, HeapGuard } from '../../adapter/host/heap-watch.js';
 import type { Host } from '../../adapter/host/host.js';
-import { formatAddress } from '../../adapter/support/address.js';
+import { formatAddress, type Address } from '../../adapter/support/address.js';
 import { heapLimit } from '../../adapter/support/memory-limit.js';
 import { BadRequest } from '../../adapter/support/problem.js';
 import { reasonOf } from '../../adapter/support/reason.js';
@@ -69,6 +70,8 @@ export interface Hosting extends MachineRoutes {
   /** For a machine whose members change: those that its records name. */
   membersIn?(stored: readonly StoredRecord<unknown>[]): readonly KnownMember[];
   readonly isState?: (key: string) => boolean;
+  /** Why the node must not run with its flags, by its state at the start. */
+  whyNotStart?(state: unknown): string | undefined;
   /** For a machine whose members change: keeps the transport's peers current. `watch` is called after each turn. */
   follow?(
     transport: PeerTransport,
@@ -187,7 +190,7 @@ const [HAND_OVER_TRIES, HAND_OVER_PAUSE_MS] = [50, 20];
 /** @throws StartRefused */
 export function replicatedHosting(
   code: Code,
-  { node, peers, log }: ProcessOptions,
+  { node, peers, log, advertised, peerAddress }: ProcessOptions & { readonly advertised?: Address },
   tuning: Partial<Tuning>,
 ): Hosting {
   if (Math.max(node, ...peers.keys()) > MAX_NODE)
@@ -197,6 +200,8 @@ export function replicatedHosting(
   const founders = [...peers]
     .map(([id, address]): RosterMember => ({ node: id, address: rosterAddress(address), role: 'voter' }))
     .sort((a, b) => a.node - b.node);
+  // A node with `--join` knows only its own address.
+  const known = new Map([[node, advertised ?? peerAddress], ...peers]);
   const logHealth = createHealthLog(code, log);
   const costs = createCostLog(log);
   const { supervisorOf, attach } = createSupervision(node, log);
@@ -230,6 +235,8 @@ export function replicatedHosting(
       return { addresses, version: answer.rosterVersion, canChange: true, isSettled: answer.isSettled };
     },
     isState: isPartKey,
+    whyNotStart: ({ replica }: ReplicatedState) =>
+      whyNotStart(node, founders.length, stayingNodes(replica?.roster ?? []).length),
     membersIn: storedMembers,
     problemWith: problemWithRequest,
     withCaller: (request: object, caller) =>
@@ -253,7 +260,7 @@ export function replicatedHosting(
     routes: { ...MEMBER_ROUTES, ...OPERATOR_ROUTES, ...mendingRoutes(code.name) },
     metrics: (state: ReplicatedState) => replicatedMetrics(code, state),
     follow(transport, hostOf, executor) {
-      const addresses = createAddressBook({ node, peers, log }, transport);
+      const addresses = createAddressBook({ node, peers: known, log }, transport);
       // The request fails only if the node is stopping.
       const report = (attempt: AttemptReport): void =>
         void hostOf()

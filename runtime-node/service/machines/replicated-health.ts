@@ -168,7 +168,7 @@ type Report = (level: 'warn' | 'error', event: string, text: string) => void;
 /** The problems that last until somebody acts. */
 function reportProblems(code: Code, state: ReplicatedState, report: Report): void {
   const { version } = code;
-  const { replica, heard, cluster } = state;
+  const { replica, strangers = [] } = state;
   if (replica === undefined) return;
   const { contents, differsSince, failedUpgrade } = replica;
   const { maxBytes, safeBytes, fullDisk } = roomNow(code, state);
@@ -206,11 +206,11 @@ function reportProblems(code: Code, state: ReplicatedState, report: Report): voi
       'upgrade-failed',
       `the migration to version ${failedUpgrade.version} has failed, so version ${replica.version} goes on: ${failedUpgrade.reason}. Correct it, and restart the nodes`,
     );
-  const foreign = Object.values(heard).find((each) => each.cluster !== 0 && each.cluster !== cluster);
+  const [foreign] = strangers;
   if (foreign !== undefined)
     report(
       'error',
       'other-cluster',
-      `the data folder of node ${nodeOf(foreign.from)} belongs to another cluster than this node's. Empty the wrong one, and start its node with --join`,
+      `the data folder of node ${foreign} belongs to another cluster than this node's. Empty the wrong one, and start its node with --join`,
     );
 }

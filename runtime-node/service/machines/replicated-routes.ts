@@ -56,8 +56,10 @@ function describe(answer: Answer): ChangeAnswer | MembersAnswer {
     membershipVersion: 'rosterVersion' in answer ? answer.rosterVersion : 0,
     retryable: false,
   };
-  if (answer.type === 'Refused')
-    return { ...done, outcome: 'Refused', refusal: 'InvalidInput', reason: answer.reason };
+  if (answer.type === 'Refused') {
+    const refusal = answer.code === 'limitReached' ? 'CouldFoundAgain' : 'InvalidInput';
+    return { ...done, outcome: 'Refused', refusal, reason: answer.reason };
+  }
   if (answer.type === 'Retry')
     return {
       ...done,

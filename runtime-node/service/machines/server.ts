@@ -211,6 +211,8 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
       },
     });
     parts.add('host', host.stop);
+    const unsafe = hosting.whyNotStart?.(host.state());
+    if (unsafe !== undefined) throw new StartRefused(unsafe);
     const handOver = async (): Promise<void> => hosting.handOver?.(host);
     parts.add('observers', hosting.supervise?.({ host, transport, handOver, stopFor }));
     const { requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS, maxHeapPercent } = options.tuning ?? {};

@@ -20,6 +20,8 @@ export interface RelayChannel {
 
 export interface SharedTransport extends Transport<NodeMessage> {
   readonly relay: RelayChannel;
+  /** Relay messages pass only from and to these nodes. Undefined lets all pass. */
+  setRelayPeers(peers: readonly number[] | undefined): void;
 }
 
 type PeerMessage = NodeMessage | RelayMessage;
@@ -44,15 +46,21 @@ export async function openSharedTransport(options: TransportOptions<NodeMessage>
     },
   });
   let relayed: Parameters<RelayChannel['listen']>[0] | undefined;
+  let relayPeers: readonly number[] | undefined;
+  const mayRelay = (peer: number): boolean => peer === options.node || (relayPeers?.includes(peer) ?? true);
+  transport.followProcesses((peer) => void (relayPeers = relayPeers?.filter((other) => other !== peer)));
   return {
     ...transport,
+    setRelayPeers: (peers) => void (relayPeers = peers),
     start: (receive) =>
       transport.start((from, messages) => {
         if (!areRelayed(messages)) return receive(from, messages as readonly NodeMessage[]);
-        for (const message of messages) relayed?.(from, message);
+        if (mayRelay(from)) for (const message of messages) relayed?.(from, message);
       }),
     relay: {
-      send: (to, messages) => transport.send(nodeId(to), messages),
+      send(to, messages) {
+        if (mayRelay(to)) transport.send(nodeId(to), messages);
+      },
       listen: (receive) => void (relayed = receive),
     },
   };

@@ -135,6 +135,8 @@ const REFUSALS: Record<AdminRefusal | Parameters<typeof refusedAnswer>[0], strin
   NotUpgraded: 'The upgrade of the cluster is not complete.',
   Draining: 'The node first hands over its replicas. Retry later.',
   DrainInProgress: 'Another node is handing over its replicas. Retry later.',
+  CouldFoundAgain:
+    'The `--peers` of a member would name no majority of the larger cluster. Restart it with `--join`.',
   Held: 'A snapshot hold protects the history of the key.',
   Unauthorized: 'The node answered HTTP 401. Only commands and the client give this name.',
   Forbidden: 'The node answered HTTP 403. Only commands and the client give this name.',
