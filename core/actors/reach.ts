@@ -9,10 +9,12 @@
 import { EMPTY_LIST } from '../collections/list.js';
 import { radixForEach, type RadixArray } from '../collections/radix-array.js';
 import { NO_NODE, type GroupId, type MonotonicMs, type NodeId } from '../machine/units.js';
+import { isInGroup } from '../placement/leaving.js';
+import { nodeOfMember } from '../placement/member-id.js';
 import { hasQuorum, votersOf } from '../raft/configuration.js';
 import type { NodeOptions } from '../settings/options.js';
 import type { GroupView, HeardNode, HostingView, Turn } from './turn.js';
-import { groupBefore, isHosted, isServing } from './views.js';
+import { groupBefore, isHosted, isMemberHere, isServing, servesClients } from './views.js';
 
 type Timing = Pick<NodeOptions, 'node' | 'electionTimeoutMs'>;
 
@@ -41,6 +43,13 @@ export function silentVoters(
 export function whyCutOff(turn: Turn, group: GroupId): string | undefined {
   if (!isHosted(turn, group)) return undefined;
   const { options, published, now } = turn;
+  // No leader tells such a node of itself any more.
+  if (
+    !turn.isMuted &&
+    !isMemberHere(turn) &&
+    !(servesClients(turn) && isInGroup(groupBefore(turn, group).raft))
+  )
+    return `node ${nodeOfMember(options.node)} has left partition ${group}`;
   const silent = silentVoters(options, published.heard, groupBefore(turn, group), now.monotonic);
   if (silent.length === 0) return undefined;
   return `node ${options.node} reaches no majority of partition ${group}: ${describeSilent(silent)}`;

@@ -191,6 +191,8 @@ export interface LeaderView {
 }
 
 export interface MembershipView {
+  /** This node campaigns later than others. That is true of each node that the roster does not have. */
+  readonly reluctant: boolean;
   /** The newest roster that this node knows to be agreed; undefined as long as the members never changed. */
   readonly roster: Roster | undefined;
   /** The newest roster that was in the log when the node started, committed or not. It is used to find the other nodes. */

@@ -4,8 +4,9 @@ import { radixForEach, radixGet } from '../collections/radix-array.js';
 import { present } from '../machine/assert.js';
 import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../machine/units.js';
 import { foundingRoster, memberOf, META_GROUP, type Roster } from '../placement/roster.js';
+import { isInGroup, servesWhileLeaving } from '../placement/leaving.js';
 import type { RaftState } from '../raft/state.js';
-import { hasVote } from '../raft/configuration.js';
+import { hasVote, isMember } from '../raft/configuration.js';
 import { isStateUnusable } from './damage.js';
 import { send, type GroupView, type HostingView, type Route, type StoredView, type Turn } from './turn.js';
 import { mapIn, type PartitionMap } from '../placement/partition-map.js';
@@ -67,6 +68,19 @@ export function isMemberHere({ options, published, isMuted }: Turn): boolean {
   return memberOf(roster, options.node) !== undefined;
 }
 
+/** Whether this node takes the requests of clients. A node that leaves the cluster does so for as long as it votes. */
+export function servesClients(turn: Turn): boolean {
+  return isMemberHere(turn) || (!turn.isMuted && servesWhileLeaving(turn.published.consensus.groups));
+}
+
+/** Whether that node may have sessions: it is a member, or it leaves, or it has left and was heard just now. */
+export function mayServe(turn: Turn, node: NodeId): boolean {
+  if (memberOf(rosterOf(turn), node) !== undefined) return true;
+  if (turn.options.meta && isMember(groupView(turn, META_GROUP).raft.config, node)) return true;
+  const since = turn.now.monotonic - 2 * turn.options.electionTimeoutMs;
+  return turn.published.heard.some((heard) => heard.node === node && heard.at > since);
+}
+
 /** When a member of a group was last heard. While the group is quiescent, the link between the nodes counts instead. */
 export function memberHeardAt(
   { published }: Turn,
@@ -105,9 +119,23 @@ export function isAway({ published }: Turn, group: GroupId): boolean {
 export function isHosted(turn: Turn, group: GroupId): boolean {
   const { consensus, hosting } = turn.published;
   const stored = radixGet(consensus.groups, group);
-  if (stored === undefined || hasLostKeys(stored)) return false;
+  if (stored === undefined || hasLostKeys(stored) || isLeaving(turn, stored)) return false;
   if (hosting.state === undefined) return true;
   return isServing(hosting.state, openView(consensus, group) ?? stored);
+}
+
+/**
+ * Whether this node has left the roster and lost its vote in a data partition. Its replica may then be cut off at any time. By a route
+ * it still finds the leader, and can finish its requests and sessions.
+ */
+function isLeaving({ published, options }: Turn, { raft }: StoredView): boolean {
+  const { reluctant, roster } = published.membership.state;
+  if (!reluctant || roster === undefined || raft.group === META_GROUP || raft.role === 'leader') return false;
+  // A node that has just joined applies the earlier rosters too.
+  if (roster.version <= (published.identity.state?.since ?? 0)) return false;
+  return (
+    memberOf(roster, options.node) === undefined && !(isInGroup(raft) && hasVote(raft.config, raft.self))
+  );
 }
 
 /** Whether this node's replica may serve. If the map names the replicas of the partition, only the leader and the wanted voters do. */

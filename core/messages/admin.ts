@@ -258,6 +258,8 @@ export interface MembersReport {
 export type MemberUpgrade = 'previous release' | UpgradePhase;
 
 export interface MemberReport extends Member {
+  /** Set if the roster no longer has the member, but it still votes. */
+  readonly isLeaving?: true;
   /** Whether the member has answered the survey for this report. */
   readonly alive: boolean;
   /** The time since any leader last heard from the member; undefined if no leader reports it. */

@@ -39,6 +39,6 @@ export function whyNotStart(node: number, founders: number, members: number): st
   if (!couldFoundAgain(founders, members)) return undefined;
   return (
     `the cluster has ${members} members, but the --peers of node ${node} needs only ${founders}, so it would create a second cluster ` +
-    `after a loss of data. Start it ${REMEDY}. Its data is unchanged`
+    `after a loss of data. Start it ${REMEDY}`
   );
 }

@@ -1,6 +1,9 @@
 /**
  * Creates a cluster. The founder with the lowest id does it, when all other founders have told it that their folders belong to no
  * cluster. Every other folder joins the first cluster that addresses its member id, and never talks to another one.
+ *
+ * A node that is to join, or that has heard of a cluster since it started, takes no part in that. Otherwise founders that were replaced
+ * and emptied would create a second cluster when the last founder loses its folder.
  */
 
 import { logIndex, NO_NODE, term } from '../machine/units.js';
@@ -17,6 +20,9 @@ import { post, type Body, type Message, type ReplicatedState, type Unsent, type 
 
 /** In election timeouts. A single founder whose folder was emptied has no founder to ask, so it waits for nodes that were added since. */
 const LONE_WAIT = 4;
+
+/** In election timeouts. A founder that has waited so long asks the others whether they have a cluster without it. */
+const ASK_AFTER = 2;
 
 export function joinCluster({ state, group, changes }: Work, cluster: number): void {
   state.cluster = cluster;
@@ -66,11 +72,26 @@ export function whyUnsafeGrowth(
   return nodes.length === 0 ? undefined : whyNotGrow(nodes, size);
 }
 
+function mayFound({ founders, hasMetCluster }: Pick<ReplicatedState, 'founders' | 'hasMetCluster'>): boolean {
+  return founders.length > 0 && hasMetCluster !== true;
+}
+
+/** Whether a founder asks, and must get no answer: it would take one as consent. */
+export function withholdsConsent({ state }: Work, { cluster }: Message): boolean {
+  return cluster === 0 && state.cluster === 0 && !mayFound(state);
+}
+
 export function tryFounding(work: Work, mayAsk: boolean): void {
   const { state, now } = work;
   const { founders, heard, tuning } = state;
   const { self, group } = work.group.raft;
-  if (founders[0]?.node !== work.node || Object.values(heard).some(({ cluster }) => cluster !== 0)) return;
+  if (Object.values(heard).some(({ cluster }) => cluster !== 0)) state.hasMetCluster = true;
+  if (!mayFound(state)) return;
+  if (founders[0]?.node !== work.node) {
+    if (mayAsk && now.monotonic - state.startedAt >= ASK_AFTER * tuning.electionTimeoutMs)
+      for (const { node } of founders) post(work, heard[node]?.from ?? node, { type: 'Identify' });
+    return;
+  }
   const silent = founders.slice(1).filter(({ node }) => heard[node]?.to !== self);
   if (mayAsk) for (const { node } of silent) post(work, node, { type: 'Identify' });
   if (
@@ -112,11 +133,14 @@ export function whyNoLeader({
   cluster,
   founders,
   marks,
-}: Pick<ReplicatedState, 'cluster' | 'founders' | 'marks'>): string {
+  hasMetCluster,
+}: Pick<ReplicatedState, 'cluster' | 'founders' | 'marks' | 'hasMetCluster'>): string {
   if (marks.hasOlderCopy)
     return 'the data folder of this node is an older copy: it rejoins when a majority runs with current folders. If there is none, use `wavetank recover`';
   if (cluster !== 0)
     return 'this node knows no leader: a majority of the voters must run, and this node must be a member';
+  if (hasMetCluster === true && founders.length > 0)
+    return 'this node has an empty folder, and has heard of a cluster: if it is a member, it rejoins when a majority that has its data runs. Otherwise add it with `wavetank members add`';
   return founders.length === 0
     ? 'this node is no member yet: add it with `wavetank members add`'
     : 'this node has an empty folder: a new cluster needs all nodes of --peers, and an existing one a majority that has its data';

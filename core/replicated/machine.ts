@@ -24,7 +24,7 @@ import { drawElectionTimeout, openTurn } from '../raft/turn.js';
 import { endTransfers, offerSnapshot, partReceived, partWanted, snapshotOffered } from './catch-up.js';
 import { codeAt, type Code } from './code.js';
 import { bytesOf, digestOf } from './contents.js';
-import { bodyFor, joinCluster, noteStranger, tryFounding } from './founding.js';
+import { bodyFor, joinCluster, noteStranger, tryFounding, withholdsConsent } from './founding.js';
 import type { HostFacts } from './host-facts.js';
 import { hasFeature, replicaOf } from './leading.js';
 import { MAX_STATE_BYTES } from './limits.js';
@@ -253,7 +253,7 @@ function messageReceived(work: Work, message: Message): void {
     return body.type === 'Identity' ? undefined : post(work, from, { type: 'Identity' });
   if (isOutdated(work, message)) return post(work, from, { type: 'Identity' });
   noteSender(work, message);
-  if (body.type === 'Identity') return;
+  if (body.type === 'Identity' || withholdsConsent(work, message)) return;
   if (
     body.type === 'Identify' ||
     to !== group.raft.self ||

@@ -2,7 +2,14 @@
 
 import { unwantedLeaders } from '../health/verdict.js';
 import type { NodeId } from '../machine/units.js';
-import { hasVote, isJoint, isMember, membersOf } from '../raft/configuration.js';
+import {
+  hasVote,
+  isJoint,
+  isMember,
+  membersOf,
+  votersOf,
+  type Configuration,
+} from '../raft/configuration.js';
 import { hasHeardFrom, placeOf } from '../raft/progress.js';
 import { isLevel, reconfigure } from '../raft/reconfigure.js';
 import { newestOf } from '../raft/state.js';
@@ -53,11 +60,16 @@ function haveAnswered(work: Work, voters: readonly NodeId[]): boolean {
   return 2 * answered.length > voters.length;
 }
 
+/** A node that leaves is listed for as long as it votes. */
+export function listedMembers(roster: Replica['roster'], config: Configuration): Replica['roster'] {
+  const voters = votersOf(config).map(nodeOf);
+  return roster.filter(({ node, role }) => role !== 'leaving' || voters.includes(node as NodeId));
+}
+
 export function describeMembers(work: Work, { roster, rosterVersion }: Replica): Answer {
   const { group, state, now } = work;
   const { config, configs, commit, peers, log, self } = group.raft;
-  const staying = roster.filter(({ role }) => role !== 'leaving');
-  const members = staying.map((listed) => {
+  const members = listedMembers(roster, config).map((listed) => {
     const member = memberAt(work, listed.node) ?? nodeOf(listed.node);
     const match = member === self ? log.lastIndex : peers[placeOf(peers, member)]?.match;
     const heardAt = member === self ? now.monotonic : state.heard[listed.node]?.at;

@@ -128,6 +128,8 @@ export interface ReplicatedState {
   readonly startedAt: MonotonicMs;
   /** The member id of the cluster's creator; 0 until the folder belongs to a cluster. */
   readonly cluster: number;
+  /** Set if a node with a cluster was heard in this run, while this folder had none. */
+  readonly hasMetCluster?: true;
   readonly marks: Marks;
   /** By node. Once this folder belongs to a cluster, it has no node of another one. */
   readonly heard: Readonly<Record<number, Heard>>;

@@ -15,7 +15,8 @@ import type { NodeState } from '../../core/node/state.js';
 import { describeNode, leaderHintOf, type GroupStatus } from '../../core/node/status.js';
 import type { ClientAnswer } from '../../core/operations/command.js';
 import { mapVersion } from '../../core/placement/partition-map.js';
-import { memberOfNode, rosterOfNodes, rosterVoters } from '../../core/placement/roster.js';
+import { servesWhileLeaving } from '../../core/placement/leaving.js';
+import { memberOfNode } from '../../core/placement/roster.js';
 import type { NodeOptions } from '../../core/settings/options.js';
 import type { TransactionAnswer } from '../../core/transactions/calls.js';
 import { describeHeap } from '../adapter/host/heap-watch.js';
@@ -29,6 +30,8 @@ import { withRefusal } from '../adapter/transport/refusal.js';
 import { HEAP_ADVICE } from './observe/heap-guard.js';
 import type { DiskWatch } from './observe/disk-watch.js';
 import { lackingOn } from './observe/lacking-code.js';
+import type { Transport } from '../adapter/transport/transport.js';
+import { describeMembers } from './observe/member-list.js';
 import { isOut } from './observe/member-watch.js';
 import { createRequestMetrics, type RequestMetrics } from './observe/request-metrics.js';
 import { healthReportOf, healthWarnings } from './observe/health-report.js';
@@ -58,7 +61,15 @@ export interface NodeService extends ApiBackend {
 /** The fields of the server's status that do not come from the state machine, such as addresses and the data folder. */
 export type Surroundings = Omit<
   ServerStatus,
-  'node' | 'voters' | 'uptimeMs' | 'groups' | 'clock' | 'identity' | 'notReady'
+  | 'node'
+  | 'voters'
+  | 'members'
+  | 'membershipVersion'
+  | 'uptimeMs'
+  | 'groups'
+  | 'clock'
+  | 'identity'
+  | 'notReady'
 >;
 
 /**
@@ -71,7 +82,7 @@ export function createNodeService(
   clientUrlOf: (node: NodeId) => string | undefined,
   log: Log = SILENT_LOG,
   threads?: Pick<NodeThreads, 'direct' | 'families'>,
-  whyRefused?: () => string | undefined,
+  links?: Pick<Transport<unknown>, 'whyRefused' | 'helloOf'>,
 ): NodeService {
   const startedAt = performance.now();
   const requests = createRequestMetrics();
@@ -140,14 +151,17 @@ export function createNodeService(
     const roster = host?.state().membership.roster;
     if (roster === undefined) return options.voters.includes(options.node) ? 'Voter' : 'NotMember';
     const member = memberOfNode(roster, options.node);
-    if (member === undefined) return 'NotMember';
+    if (member === undefined)
+      return host !== undefined && servesWhileLeaving(host.state().groups) ? 'Leaving' : 'NotMember';
     return member.role === 'voter' ? 'Voter' : 'Learner';
   }
 
-  /** The voters, as far as this node knows. */
-  function voters(): readonly number[] {
-    const roster = host?.state().membership.roster;
-    return roster === undefined ? options.voters : rosterVoters(rosterOfNodes(roster));
+  /** The members and the voters, as far as this node knows. */
+  function members(): Pick<ServerStatus, 'voters' | 'members' | 'membershipVersion'> {
+    if (host === undefined) return { voters: options.voters };
+    const listed = describeMembers(options, host.state(), (node) => links?.helloOf(node) !== undefined);
+    const voters = listed.flatMap(({ node, role }) => (role === 'learner' ? [] : node));
+    return { voters, members: listed, membershipVersion: host.state().membership.roster?.version ?? 0 };
   }
 
   function identity(): Pick<ServerStatus, 'identity'> {
@@ -156,7 +170,7 @@ export function createNodeService(
   }
 
   function whyNotReady(): string | undefined {
-    return withRefusal(whyNotServingClients(), whyRefused?.());
+    return withRefusal(whyNotServingClients(), links?.whyRefused());
   }
 
   function whyNotServingClients(): string | undefined {
@@ -219,7 +233,7 @@ export function createNodeService(
     async untilOut(timeoutMs) {
       const deadline = performance.now() + timeoutMs;
       while (performance.now() < deadline) {
-        if (host !== undefined && isOut(host.state())) return true;
+        if (host !== undefined && isOut(options.node, host.state())) return true;
         await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
       }
       return false;
@@ -240,7 +254,7 @@ export function createNodeService(
       ];
       return {
         node: options.node,
-        voters: voters(),
+        ...members(),
         uptimeMs: Math.round(performance.now() - startedAt),
         ...around,
         ...(warnings.length > 0 && { warnings }),

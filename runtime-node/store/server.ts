@@ -210,8 +210,13 @@ async function openServices(opened: Opened): Promise<Services> {
     threads: nodeOptions.threads ?? 1,
     ...security.status(),
   });
-  const nodeService = createNodeService(nodeOptions, surroundings, opened.clientUrlOf, log, threads, () =>
-    transport.whyRefused(),
+  const nodeService = createNodeService(
+    nodeOptions,
+    surroundings,
+    opened.clientUrlOf,
+    log,
+    threads,
+    transport,
   );
   const memoryBytes = memoryLimit(options.memoryBytes);
   const watchSettings = watchSettingsOf(options.limits ?? {}, memoryBytes);

@@ -6,9 +6,11 @@
  * node.
  */
 
+import { admit, peerRestarted } from '../../core/actors/identity/peers.js';
 import { isMuted } from '../../core/actors/identity/state.js';
 import type { Boot, Step, Turn } from '../../core/machine/machine.js';
 import { NO_NODE, type NodeId } from '../../core/machine/units.js';
+import type { HostRequest, NodeRequest } from '../../core/messages/admin.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { StoredIdentity } from '../../core/messages/identity.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
@@ -129,7 +131,7 @@ export function showMembers(rules: NodeObserver, context: RunContext, { saw }: F
         const { incarnation } = step.state;
         return begin(node, { now: turn.now, entropy: turn.entropy, incarnation, stored: [] }, step);
       }
-      const seen = turnOfMember(member, turn) as Parameters<NodeObserver['stepped']>[2];
+      const seen = turnOfMember(member, admitted(before, turn)) as Parameters<NodeObserver['stepped']>[2];
       const effects = effectsOfMember(step.effects);
       rules.stepped(member, before, seen, { state: step.state, effects } as Seen, bent);
     },
@@ -148,6 +150,21 @@ export function showMembers(rules: NodeObserver, context: RunContext, { saw }: F
 function noteWaiting(before: NodeState, { identity }: NodeState, context: RunContext): void {
   if (identity === undefined || before.identity === identity) return;
   if (identity.isStale && before.identity?.isStale === false) context.reach('older copy of a disk noticed');
+}
+
+/** The turn without the messages that the node drops, because their senders have not shown the cluster's id. */
+function admitted({ identity }: NodeState, turn: Turn<NodeEvent>): Turn<NodeEvent> {
+  const own = { state: identity };
+  const events = turn.events.filter((event) => {
+    if (event.type === 'MessageReceived')
+      return event.message.type === 'ThreadPost' || admit(turn, own, event.from, event.message);
+    const request =
+      event.type === 'RequestReceived' ? (event.request as NodeRequest | HostRequest) : undefined;
+    if (request !== undefined && 'admin' in request && request.admin.type === 'ReportProcess')
+      peerRestarted(turn, own, request.admin.node);
+    return true;
+  });
+  return events.length === turn.events.length ? turn : { ...turn, events };
 }
 
 function turnOfMember(member: NodeId, turn: Turn<NodeEvent>): Turn<NodeEvent> {

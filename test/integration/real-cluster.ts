@@ -27,6 +27,8 @@ export interface RealCluster {
   peerAddress(node: number): string;
   /** @param more further arguments of `serve`, for this start. */
   start(node: number, more?: readonly string[]): void;
+  /** A founder starts with `--join` in place of `--peers` from its next start on. */
+  joinFromNowOn(node: number, seed: number): void;
   /** The node runs this `main.js` from its next start on. */
   setProgram(node: number, main: string): void;
   /** SIGTERM; returns when the process is gone, with its exit code. */
@@ -115,6 +117,11 @@ export async function createRealCluster(
   const peers = firstOnes.map((node) => `${node}=${peerAddress(node)}`).join(',');
   const seeds = firstOnes.map(peerAddress).join(',');
   const running = new Map<number, ChildProcess>();
+  const seedsOf = new Map(nodes.slice(founders).map((node) => [node, seeds]));
+  const flagsOf = (node: number): readonly string[] => {
+    const own = seedsOf.get(node);
+    return own === undefined ? ['--peers', peers] : ['--join', own, '--advertise', peerAddress(node)];
+  };
   const programs = new Map<number, string>();
   const output: string[] = [];
   const processes = new Map<ChildProcess, string>();
@@ -144,7 +151,7 @@ export async function createRealCluster(
           'serve',
           ...['--id', String(node)],
           ...['--client', `127.0.0.1:${clientPort(node)}`],
-          ...(node <= founders ? ['--peers', peers] : ['--join', seeds, '--advertise', peerAddress(node)]),
+          ...flagsOf(node),
           ...['--listen', `127.0.0.1:${listenPort(node)}`],
           ...['--data', join(folder, `node-${node}`)],
           ...args,
@@ -160,6 +167,7 @@ export async function createRealCluster(
       processes.set(child, `node ${node}, ${programs.get(node) ?? MAIN}`);
     },
     stop: (node) => end(node, 'SIGTERM'),
+    joinFromNowOn: (node, seed) => void seedsOf.set(node, peerAddress(seed)),
     setProgram: (node, main) => void programs.set(node, main),
     kill: async (node) => void (await end(node, 'SIGKILL')),
     pause: (node) => void running.get(node)?.kill('SIGSTOP'),

@@ -5,7 +5,6 @@ import { unreachable } from '../../machine/assert.js';
 import type { NodeId } from '../../machine/units.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import type { SessionMessage } from '../../messages/node-message.js';
-import { memberOf } from '../../placement/roster.js';
 import type { ToCoordinator } from '../../messages/to-coordinator.js';
 import { SessionCode, type StartTransaction } from '../../transactions/calls.js';
 import type { SessionCall } from '../../transactions/session-state.js';
@@ -13,7 +12,7 @@ import { problemWithCall } from '../../transactions/validate-call.js';
 import { takeDue } from '../alarms.js';
 import { finishAll, FINISHING_ALARM } from '../finishing.js';
 import { send, type Turn } from '../turn.js';
-import { isMemberHere, rosterOf } from '../views.js';
+import { mayServe, servesClients } from '../views.js';
 import { refuse } from './answers.js';
 import { commitAnswered, commitDue } from './commits.js';
 import { probe, victimOf } from './deadlocks.js';
@@ -57,7 +56,10 @@ export function receive(turn: Turn, own: Coordinator, message: ToCoordinator): v
 }
 
 function requested(turn: Turn, own: Coordinator, token: number, call: StartTransaction | SessionCall): void {
-  if (!isMemberHere(turn)) {
+  // A node that has left finishes its own sessions. Otherwise their locks would stay until they expire.
+  const isOwn =
+    call.type !== 'StartTransaction' && call.handle.id.node === turn.options.node && !turn.isMuted;
+  if (!isOwn && !servesClients(turn)) {
     const answer = { family: 'session', code: SessionCode.mustRetry } as const;
     return send(turn, { to: 'identity', type: 'Refuse', token, answer });
   }
@@ -67,7 +69,7 @@ function requested(turn: Turn, own: Coordinator, token: number, call: StartTrans
   if (problem !== undefined) return refuse(turn, place, SessionCode.invalidInput, problem);
   const { node } = call.handle.id;
   if (node === turn.options.node) return called(turn, own, place, call);
-  if (memberOf(rosterOf(turn), node) === undefined) return callGone(turn, own, place, call);
+  if (!mayServe(turn, node)) return callGone(turn, own, place, call);
   forward(turn, own, place, call, node);
 }
 

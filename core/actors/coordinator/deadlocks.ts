@@ -22,12 +22,11 @@ import { mapGet } from '../../collections/ordered-map.js';
 import { radixForEach, radixGet } from '../../collections/radix-array.js';
 import type { NodeId } from '../../machine/units.js';
 import { MAX_PATH, type Condemn, type WaitProbe } from '../../messages/node-message.js';
-import { memberOf } from '../../placement/roster.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import { timestampOf } from '../../transactions/names.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
-import { rosterOf } from '../views.js';
+import { mayServe } from '../views.js';
 import type { Coordinator } from './state.js';
 
 /** A session of this node that must be aborted to break a deadlock. */
@@ -122,6 +121,6 @@ function nodeOf(transaction: TransactionId): NodeId | undefined {
 }
 
 function sendTo(turn: Turn, node: NodeId | undefined, message: WaitProbe | Condemn): void {
-  if (node === undefined || memberOf(rosterOf(turn), node) === undefined) return;
+  if (node === undefined || !mayServe(turn, node)) return;
   sendAtOnce(turn, node, message);
 }

@@ -16,7 +16,7 @@ import { isSameCluster } from './clusters.js';
 import type { Identity, IdentityActor } from './state.js';
 
 /** Whether a message from this node may be handled. */
-export function admit(turn: Turn, own: IdentityActor, from: NodeId, mail: NodeMessage): boolean {
+export function admit(turn: Pick<Turn, 'now'>, own: IdentityActor, from: NodeId, mail: NodeMessage): boolean {
   const { state } = own;
   if (state === undefined) return true;
   const message = mail.type === 'MemberMessage' ? mail.message : mail;
@@ -56,7 +56,7 @@ function isAboutIdentity(message: NodeMessage): boolean {
 }
 
 /** Another process now runs as this node, and must show its cluster id anew. */
-export function peerRestarted(turn: Turn, own: IdentityActor, node: NodeId): void {
+export function peerRestarted(turn: Pick<Turn, 'now'>, own: IdentityActor, node: NodeId): void {
   const { state } = own;
   if (state === undefined || state.phase === 'refused') return;
   own.state = { ...state, verified: state.verified.filter((other) => other !== node) };
@@ -79,7 +79,7 @@ function isForeign({ strangers }: Identity, node: NodeId): boolean {
 }
 
 /** Asks this node in the next round of questions. That is at once, unless there was a round just now. */
-export function askSoon({ now }: Turn, own: IdentityActor, node: NodeId): void {
+export function askSoon({ now }: Pick<Turn, 'now'>, own: IdentityActor, node: NodeId): void {
   const { state } = own;
   if (state === undefined || state.phase === 'refused' || state.met.includes(node)) return;
   const askAt = state.phase === 'running' ? (state.askAt ?? now.monotonic) : now.monotonic;

@@ -307,21 +307,27 @@ function heardMsAgo(node: NodeId, led: ReadonlyMap<GroupId, Led>): number | unde
  * The members and their status, assembled from their surveys.
  *
  * @param membersOf the members that a group should have.
+ * @param leaving the voters that the roster no longer has.
  */
 export function membersReport(
   roster: Roster,
   surveys: readonly MemberSurvey[],
   groups: readonly GroupId[],
   membersOf: (group: GroupId) => Roster = () => roster,
+  leaving: readonly Member[] = [],
 ): MembersReport {
   const led = newestReports(surveys);
   // Report only the given groups as unsettled. A node may still lead a partition that was removed from the partition map.
   const known = new Set(groups);
   return {
     roster: rosterOfNodes(roster),
-    members: roster.members
-      .map((member) => describeMember(member, surveys, led, membersOf))
-      .sort((a, b) => a.node - b.node),
+    members: [
+      ...roster.members.map((member) => describeMember(member, surveys, led, membersOf)),
+      ...leaving.map((member) => ({
+        ...describeMember(member, surveys, led, membersOf),
+        isLeaving: true as const,
+      })),
+    ].sort((a, b) => a.node - b.node),
     groups: groups.length,
     leaderless: groups.filter((group) => !led.has(group)),
     unsettled: [...led]
@@ -347,7 +353,7 @@ function describeMember(
     if (leader === node) leads += 1;
     if (report.voters.includes(node)) votesIn += 1;
     if (report.learners.includes(node)) learnsIn += 1;
-    if (memberOf(membersOf(group), node) === undefined) continue;
+    if (memberOf(membersOf(group), node) === undefined && !report.voters.includes(node)) continue;
     const behind = leader === node ? 0 : lagIn(report, node);
     hasConfirmed &&= behind < report.lastIndex;
     if (lag === undefined || behind > lag) {

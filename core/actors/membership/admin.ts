@@ -15,12 +15,30 @@ import { memberOf, META_GROUP, type Roster } from '../../placement/roster.js';
 import { whyFull } from '../mailbox.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
-import { forEachGroup, isHosted, isMemberHere, leaderOf, leads, rosterOf, useRoute } from '../views.js';
+import {
+  forEachGroup,
+  groupView,
+  isHosted,
+  servesClients,
+  leaderOf,
+  leads,
+  rosterOf,
+  useRoute,
+} from '../views.js';
 import { membersReport, problemWithChange } from './admin-rules.js';
 import { changeMembers } from './change-members.js';
+import { formerMember } from './former-members.js';
 import { beginToDrain, maintainAt } from './groups-to-reconcile.js';
 import type { AdminOrigin, AdminStage, AdminTask, MembershipActor } from './state.js';
-import { askAgain, beginSurvey, describeMissing, groupsOf, progressOf, type SurveyStage } from './survey.js';
+import {
+  askAgain,
+  beginSurvey,
+  describeMissing,
+  groupsOf,
+  leavingIn,
+  progressOf,
+  type SurveyStage,
+} from './survey.js';
 import {
   dropTask,
   finish,
@@ -69,7 +87,7 @@ function begin(turn: Turn, own: MembershipActor, origin: AdminOrigin, command: A
   };
   // A node that takes no part in Raft yet (muted) still answers which members it knows.
   const isLook = command.type === 'ListMembers' && turn.isMuted && rosterOf(turn).members.length > 0;
-  if (origin.type === 'Client' && command.type !== 'HandOver' && !isMemberHere(turn) && !isLook) {
+  if (origin.type === 'Client' && command.type !== 'HandOver' && !servesClients(turn) && !isLook) {
     const answer = { outcome: 'Unavailable', reason: '', version: rosterOf(turn).version } as const;
     return send(turn, { to: 'identity', type: 'Refuse', token: origin.token, answer });
   }
@@ -254,9 +272,12 @@ function surveyDue(turn: Turn, own: MembershipActor, task: AdminTask, stage: Sur
   const { reports } = stage;
   if (command.type === 'ListMembers') {
     const roster = rosterOf(turn);
+    const leaving = leavingIn(turn, reports).map((node) =>
+      formerMember(groupView(turn, META_GROUP).partition, roster, turn.options, node),
+    );
     const report = withUpgrades(
       turn,
-      membersReport(roster, reports, groupsOf(turn), wantedMembers(turn)),
+      membersReport(roster, reports, groupsOf(turn), wantedMembers(turn), leaving),
       reports,
     );
     const needed = whyNeeded(turn, own, reports);

@@ -18,6 +18,7 @@ import { groupId, monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../
 import type { RosterAsk, RosterNews } from '../../messages/node-message.js';
 import { META_GROUP, type Roster } from '../../placement/roster.js';
 import { isMisplaced, isOutranked } from '../../placement/leaders.js';
+import { leavingVoters, withLeavingLearners } from '../../placement/leaving.js';
 import { membersOf } from '../../raft/configuration.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
@@ -29,7 +30,7 @@ import { relieve } from './node-health.js';
 import { rosterIn } from './roster-in-log.js';
 import { isDraining, type GroupWork, type MembershipActor } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
-import { membersOfGroup, rosterOfGroup } from '../group-rosters.js';
+import { isPlaced, membersOfGroup, rosterOfGroup } from '../group-rosters.js';
 import { hasEphemeral } from '../group-contents.js';
 
 // Learning and spreading the roster.
@@ -155,10 +156,11 @@ function lookAtGroups(turn: Turn, own: MembershipActor): void {
   if (groups.length === 0) return;
   const mayPlace = options.placementIntervalMs > 0 && now.monotonic - placedAt >= options.placementIntervalMs;
   own.state = withFields(own.state, { movesLeft: mayPlace ? options.placementTransfers : 0 });
-  for (const group of groups) lookAtGroup(turn, own, group);
+  const leaving = options.meta ? leavingVoters(turn.published.consensus.groups, rosterOf(turn)) : [];
+  for (const group of groups) lookAtGroup(turn, own, group, leaving);
 }
 
-function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
+function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId, leaving: readonly NodeId[]): void {
   const { options, now } = turn;
   if (!leads(turn, group)) return forget(own, group);
   const { raft } = groupView(turn, group);
@@ -187,7 +189,9 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
     maintainAt(own, soon);
     return handOver(turn, own, group, roster);
   }
-  send(turn, { to: 'consensus', type: 'Reconcile', group, roster });
+  // A node finds a placed group by its route, and need not be a member for that.
+  const wanted = isPlaced(turn, group) ? roster : withLeavingLearners(roster, raft.config, leaving);
+  send(turn, { to: 'consensus', type: 'Reconcile', group, roster: wanted });
 }
 
 function handOver(turn: Turn, own: MembershipActor, group: GroupId, roster: Roster): void {

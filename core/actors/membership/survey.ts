@@ -4,7 +4,9 @@ import { monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/u
 import type { GroupReport } from '../../messages/admin.js';
 import type { SurveyAnswer, SurveyAsk } from '../../messages/node-message.js';
 import { listed } from '../../machine/listed.js';
-import { META_GROUP } from '../../placement/roster.js';
+import { leavingVoters } from '../../placement/leaving.js';
+import { nodeOfMember } from '../../placement/member-id.js';
+import { memberOfNode, META_GROUP } from '../../placement/roster.js';
 import { newestOf } from '../../raft/state.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { needsCopy } from '../damage.js';
@@ -39,7 +41,7 @@ export function beginSurvey(turn: Turn, own: MembershipActor, task: AdminTask): 
 
 function askMembers(turn: Turn, task: AdminTask, number: number, reports: readonly MemberSurvey[]): void {
   const name = `${task.number}:${number}:${turn.incarnation}`;
-  for (const node of informed(turn)) {
+  for (const node of informed(turn, reports)) {
     if (reports.some((report) => report.node === node)) continue;
     sendAtOnce(turn, node, {
       type: 'SurveyAsk',
@@ -53,12 +55,23 @@ function hasUpgrade({ published }: Turn): boolean {
   return published.membership.state.upgrade !== undefined;
 }
 
-/**
- * The nodes to survey: all members, and former members that still lead a group. A replaced node may lead until its replacement
- * has caught up.
- */
-function informed(turn: Turn): ReadonlySet<NodeId> {
-  const nodes = new Set(rosterOf(turn).members.map(({ node }) => node));
+/** The members of the roster, and those that it no longer has but that still vote. */
+function awaited(turn: Turn, reports: readonly MemberSurvey[]): readonly NodeId[] {
+  return [...rosterOf(turn).members.map(({ node }) => node), ...leavingIn(turn, reports)];
+}
+
+/** The voters that the roster no longer has, by the groups of this node and by the reports of the leaders. */
+export function leavingIn(turn: Turn, reports: readonly MemberSurvey[]): readonly NodeId[] {
+  const roster = rosterOf(turn);
+  const reported = [...newestReports(reports).values()]
+    .flatMap(({ report }) => [...report.voters, ...report.outgoing])
+    .filter((node) => memberOfNode(roster, nodeOfMember(node)) === undefined);
+  return [...new Set([...leavingVoters(turn.published.consensus.groups, roster), ...reported])];
+}
+
+/** The nodes to survey. A leader that has lost its vote leads until that change is committed. */
+function informed(turn: Turn, reports: readonly MemberSurvey[]): ReadonlySet<NodeId> {
+  const nodes = new Set(awaited(turn, reports));
   for (const group of groupsOf(turn)) nodes.add(leaderOf(turn, group));
   nodes.delete(NO_NODE);
   return nodes;
@@ -140,9 +153,7 @@ export function progressOf(
   { reports, begunAt }: SurveyStage,
 ): { readonly isComplete: boolean; readonly isCovered: boolean; readonly isOver: boolean } {
   const { options, now } = turn;
-  const isComplete = rosterOf(turn).members.every(({ node }) =>
-    reports.some((report) => report.node === node),
-  );
+  const isComplete = awaited(turn, reports).every((node) => reports.some((report) => report.node === node));
   const isCovered = missingGroups(turn, reports).length === 0;
   // The survey must end before the client's request times out, however long an election may take.
   const timeoutMs = Math.min(options.electionTimeoutMs, options.requestTimeoutMs >>> 1);

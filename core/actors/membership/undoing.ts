@@ -5,18 +5,14 @@
  * the change, and node 2 is a member as before. After that point it is an ordinary removal.
  */
 
-import { revision } from '../../machine/units.js';
 import type { ChangeMembers } from '../../messages/admin.js';
 import { nodeOfMember } from '../../placement/member-id.js';
-import { foundingRoster, memberOf, nameNodes, ROSTER_KEY, type Roster } from '../../placement/roster.js';
-import { KeyValueCode } from '../../operations/command.js';
-import { answerRead } from '../../partition/execute.js';
+import { memberOf, nameNodes, type Roster } from '../../placement/roster.js';
 import type { PartitionState } from '../../partition/partition.js';
-import { isReference } from '../../partition/value-reference.js';
 import { isAsWanted, membersWanted } from '../../placement/members.js';
-import { decodeRoster } from '../../wire/records/roster.js';
 import type { NodeOptions } from '../../settings/options.js';
 import { newestReports, type Judged } from './admin-rules.js';
+import { rosterOfVersion } from './former-members.js';
 import type { MemberSurvey } from './state.js';
 
 /**
@@ -69,13 +65,4 @@ function isStillSo(
       wanted,
     ),
   );
-}
-
-function rosterOfVersion(state: PartitionState, version: number, options: NodeOptions): Roster | undefined {
-  if (version === 0) return foundingRoster(options);
-  const { outcome } = answerRead(state, { type: 'Get', key: ROSTER_KEY, revision: revision(version - 1) });
-  if (outcome.family !== undefined || outcome.code !== KeyValueCode.got) return undefined;
-  if (outcome.value === null || isReference(outcome.value)) return undefined;
-  const decoded = decodeRoster(outcome.value);
-  return decoded.ok ? decoded.value : undefined;
 }

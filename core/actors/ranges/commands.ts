@@ -12,7 +12,7 @@ import { partitionOfKeySpace } from '../../keys/partition-of-key.js';
 import { whyFull } from '../mailbox.js';
 import { reply } from '../outbox.js';
 import type { Turn } from '../turn.js';
-import { isMemberHere, leaderOf, leads, mapOf } from '../views.js';
+import { servesClients, leaderOf, leads, mapOf } from '../views.js';
 import { afterAnswer, ask, inMs, isDue, mayAsk } from './asking.js';
 import type { PendingCommand, Ranges } from './state.js';
 
@@ -34,7 +34,7 @@ function refusalOf(turn: Turn, own: Ranges, command: RangeCommand): Result | und
     return { status: 'KeyRangeDisabled', reason };
   }
   if (needsLeader(command) && !leads(turn, META_GROUP)) return notLeader(turn);
-  const busy = isMemberHere(turn)
+  const busy = servesClients(turn)
     ? whyFull(turn, 'membership', own.commands.length)
     : 'this node takes no part in the cluster, and did nothing: ask another node';
   return busy === undefined ? undefined : { status: 'Indeterminate', reason: busy };

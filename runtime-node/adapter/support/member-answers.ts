@@ -26,6 +26,8 @@ export interface MemberAnswer {
   readonly nodeId: number;
   readonly endpoint: string;
   readonly role: 'Voter' | 'Learner';
+  /** Set if the member was removed or replaced, and is listed because it still votes. */
+  readonly leaving?: true;
   readonly priority: number;
   readonly joinedVersion: number;
   /** The id of the member's data folder; null while it has none, or none is recorded. */
@@ -39,6 +41,17 @@ export interface MemberAnswer {
   /** The member's largest lag in any group, in entries, and that group; null if unknown. */
   readonly lag: number | null;
   readonly lagPartition: number | null;
+}
+
+/** A member as one node sees it, without asking the others. */
+export interface MemberStatus {
+  readonly node: number;
+  /** Where it listens for the other nodes; empty if that is not known. */
+  readonly address: string;
+  /** A member that is `leaving` was removed or replaced, and still votes. */
+  readonly role: 'voter' | 'learner' | 'leaving';
+  /** Whether a node with a folder of this cluster answers under its id. */
+  readonly isConnected: boolean;
 }
 
 /** The answer of `/v1/cluster/upgrade`. */

@@ -151,7 +151,7 @@ function replaceCommand(): Command {
     .addHelpText(
       'after',
       `
-The old node votes until the new one is caught up, so the cluster always tolerates as many failures as before.
+The old node votes and serves until the new one is caught up, so the cluster always tolerates as many failures as before.
 ${EXIT_CODES}`,
     )
     .action((node: number, flags: ChangeFlags & { with: number; address: Address }, command: Command) => {
@@ -266,7 +266,8 @@ async function changeAfterDrain(
 
 /** Whether all nodes to add are members now, and none of the nodes to remove is. */
 function isMade({ members }: MembersAnswer, { add = [], remove = [] }: MembersChange): boolean {
-  const isMember = (id: number): boolean => members.some(({ nodeId }) => nodeId === id);
+  const isMember = (id: number): boolean =>
+    members.some(({ nodeId, leaving }) => nodeId === id && leaving !== true);
   return add.every(({ nodeId }) => isMember(nodeId)) && !remove.some(isMember);
 }
 
@@ -303,7 +304,9 @@ async function waitUntilSettled(
 
 /** Describes the future voters that do not answer, and so block the change; empty if there are none. */
 export function describeAwaited({ members, groups }: MembersAnswer): string {
-  const silent = members.filter(({ alive, role, votesIn }) => !alive && role === 'Voter' && votesIn < groups);
+  const silent = members.filter(
+    ({ alive, role, leaving, votesIn }) => !alive && role === 'Voter' && leaving !== true && votesIn < groups,
+  );
   if (silent.length === 0) return '';
   const names = silent.map(({ nodeId, endpoint }) => `node ${nodeId} at ${endpoint}`).join(', ');
   const ids = silent.map(({ nodeId }) => nodeId).join(' ');
@@ -362,7 +365,8 @@ export function render(answer: MembersAnswer): string {
   return `${table(head, rows)}${notes(answer)}`;
 }
 
-function roleOf({ role, votesIn }: MemberAnswer, { groups, leaderless }: MembersAnswer): string {
+function roleOf({ role, leaving, votesIn }: MemberAnswer, { groups, leaderless }: MembersAnswer): string {
+  if (leaving === true) return `leaving, voter in ${votesIn} of ${groups}`;
   if (role === 'Learner') return 'learner';
   // Only the leaders report who votes, so without any leader no count is shown.
   if (leaderless.length === groups) return 'voter';

@@ -156,7 +156,7 @@ export const NODE_FLAGS = {
   },
   '--bootstrap-without <list>': {
     about:
-      'create a new cluster although these nodes of --peers do not answer; only if none of them has data of it',
+      'create a new cluster although these nodes of --peers do not answer; only a minority, and only if none of them has data of it',
     parser: nodeList,
   },
   '--advertise <host:port>': {

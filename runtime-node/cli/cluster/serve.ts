@@ -37,7 +37,9 @@ SIGTERM hands over all that this node leads and then stops it, so that the clust
 (Ctrl-C) stops it cleanly without that; a second signal stops it at once. Both first wait up to 5 s for running effects.
 
 A cluster begins with the nodes in --peers. One that comes later is started with --join, and taken in by
-\`wavetank members add\`; from then on it keeps the list of members itself. Start a node again with the same arguments.
+\`wavetank members add\`; from then on it keeps the list of members itself. Start a member again with the same arguments.
+The nodes in --peers must stay a majority: before the cluster grows beyond that, restart them with --join. Do not
+start a node with --peers after it was removed.
 
 A new cluster is created when all nodes of --peers answer and have empty folders. A node whose data is gone, or is an
 older copy, rejoins by itself, as long as a majority of the others has its data.

@@ -12,6 +12,7 @@ import { codeOfRefusal } from '../../adapter/support/refusal.js';
 import { endpointsOption } from '../shared/addresses.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { viewPartitions, type PartitionView } from './cluster-view.js';
+import { clustersIn, viewMembers } from './member-view.js';
 import { pc } from '../../adapter/support/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { reportIfAny } from './ranges.js';
@@ -38,7 +39,9 @@ Partition 0 is the meta partition: it holds the list of members, and no keys of 
 "no quorum" means that no majority follows a leader; in an election that lasts a moment. A partition's commit and applied index are shown
 for each node that has a replica, in the order of the nodes. A cluster with key ranges or placed replicas also shows those, with sizes, load and moves.
 
-Exit codes: 0 every partition has a leader and no replicas differ, 1 otherwise, 2 bad arguments, 69 no node answers.
+Members that are not among the endpoints are listed too, with what the other nodes know of them.
+
+Exit codes: 0 every voter runs, every partition has a leader and no replicas differ, 1 otherwise, 2 bad arguments, 69 no node answers.
 
 Examples:
   wavetank status
@@ -84,7 +87,8 @@ function exitCodeOf(reports: readonly NodeReport[], partitions: readonly Partiti
   if (!reports.some(({ type }) => type === 'Reached'))
     return reports.some(isRefusal) ? ExitCode.no : ExitCode.unreachable;
   const isSound = partitions.every(({ leader, agreement }) => leader !== 0 && agreement !== 'differ');
-  return isSound ? ExitCode.ok : ExitCode.no;
+  const isWhole = viewMembers(reports).every(({ role, isConnected }) => isConnected || role === 'learner');
+  return isSound && isWhole && clustersIn(reports).length <= 1 ? ExitCode.ok : ExitCode.no;
 }
 
 function describe(reports: readonly NodeReport[], partitions: readonly PartitionView[]): object {
@@ -107,7 +111,7 @@ function describe(reports: readonly NodeReport[], partitions: readonly Partition
       notReady,
     };
   });
-  return { nodes, partitions };
+  return { nodes, members: viewMembers(reports), partitions };
 }
 
 function render(reports: readonly NodeReport[], partitions: readonly PartitionView[]): string {
@@ -136,11 +140,32 @@ function render(reports: readonly NodeReport[], partitions: readonly PartitionVi
         ? pc.yellow(agreement)
         : pc.red(agreement === 'differ' ? 'DIFFER' : agreement),
   ]);
-  const nodeTable = `${table(['node', 'endpoint', 'pid', 'up', 'data'], nodes)}${noticeLines(reports, 'not ready', 'warning', 'upgrade')}`;
+  const nodeTable = `${table(['node', 'endpoint', 'pid', 'up', 'data'], [...nodes, ...otherMembers(reports)])}${clusterLine(reports)}${noticeLines(reports, 'not ready', 'warning', 'upgrade')}`;
   if (rows.length === 0 && reports.some(isRefusal)) return nodeTable;
   if (rows.length === 0) return `${nodeTable}\n${pc.red('No node answers.')}${howToStart(reports)}\n`;
   const clocks = noticeLines(reports, 'clock');
   return `${nodeTable}\n${clocks === '' ? '' : `${clocks}\n`}${table(['partition', 'leader', 'term', 'commit', 'applied', 'keys', 'replicas'], rows)}`;
+}
+
+/** The rows of the members that have not answered at any endpoint, or whose id another node has. */
+function otherMembers(reports: readonly NodeReport[]): readonly (readonly string[])[] {
+  const hasAnswered = (node: number): boolean =>
+    reports.some((report) => report.type === 'Reached' && report.status.node === node);
+  return viewMembers(reports)
+    .filter(({ node, isConnected }) => !isConnected || !hasAnswered(node))
+    .map(({ node, address, role, isConnected }) => {
+      const who = `${role === 'leaving' ? 'leaving voter' : role}${address === '' ? '' : ` at ${address}`}`;
+      const state = isConnected
+        ? `${who}: connected, but not asked`
+        : pc.red(`${who}: down, or without its data`);
+      return [`${node}`, '-', '-', '-', state];
+    });
+}
+
+function clusterLine(reports: readonly NodeReport[]): string {
+  const clusters = clustersIn(reports);
+  if (clusters.length <= 1) return '';
+  return `${pc.red(`These nodes belong to different clusters (${clusters.join(', ')}): --json shows the cluster of each.`)}\n`;
 }
 
 /** By type, and then by node. What several nodes say in the same words is printed once. */

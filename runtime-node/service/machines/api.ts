@@ -31,6 +31,7 @@ import type { Log } from '../../adapter/support/log.js';
 import { BadRequest, Overloaded } from '../../adapter/support/problem.js';
 import { AccessRefused } from '../../adapter/support/refusal.js';
 import { processFamilies } from '../../adapter/support/process-metrics.js';
+import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import { withRefusal } from '../../adapter/transport/refusal.js';
 import { readyFamily } from '../../adapter/host/common-metrics.js';
 
@@ -39,6 +40,8 @@ export interface MachineContext extends AccessContext {
   readonly state: () => unknown;
   /** What `wavetank status` shows of the process. */
   readonly about: () => object;
+  /** Whether this node has a working connection to that one. */
+  readonly isLinked: (node: number) => boolean;
 }
 
 /** Backups are a part of the store, so `serve` brings them. */
@@ -85,7 +88,11 @@ export interface MachineApiOptions {
   readonly own: MachineRoutes;
   readonly about: MachineContext['about'];
   readonly backups: MachineBackups | undefined;
-  readonly transport: { tried(): Promise<void>; whyRefused(): string | undefined };
+  readonly transport: {
+    tried(): Promise<void>;
+    whyRefused(): string | undefined;
+    helloOf(peer: NodeId): object | undefined;
+  };
   /** The routes and metrics that every kind of machine has from its host. */
   readonly common: { readonly routes: RouteTable<Route<MachineContext>>; metrics(): readonly MetricFamily[] };
   readonly requestTimeoutMs: number;
@@ -259,7 +266,14 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       },
     },
   };
-  addRoutes(app, routes, { security, callerOf, ask, about, state: () => host.state() }, guard, NOT_THE_STORE);
+  const isLinked = (node: number): boolean => transport.helloOf(nodeId(node)) !== undefined;
+  addRoutes(
+    app,
+    routes,
+    { security, callerOf, ask, about, isLinked, state: () => host.state() },
+    guard,
+    NOT_THE_STORE,
+  );
   await app.ready();
   return {
     serve(request, response) {

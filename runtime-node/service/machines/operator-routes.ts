@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { nodesInWords } from '../../../core/machine/listed.js';
 import { whyVoterIsNeeded } from '../../../core/raft/spare-voter.js';
 import { entriesOf } from '../../../core/replicated/contents.js';
+import { listedMembers } from '../../../core/replicated/members.js';
 import type { Answer, Request } from '../../../core/replicated/protocol.js';
 import { nodeOf } from '../../../core/replicated/roster.js';
 import type { ReplicatedState } from '../../../core/replicated/state.js';
@@ -15,6 +16,7 @@ import {
   OUTCOME_STATUSES,
   type ChangeAnswer,
   type MayStopAnswer,
+  type MemberStatus,
 } from '../../adapter/support/member-answers.js';
 import type { MachineContext } from './api.js';
 
@@ -76,8 +78,24 @@ function statusOf(context: MachineContext): object {
   return {
     ...context.about(),
     voters: state.raft.config.voters.map(nodeOf).sort((a, b) => a - b),
+    members: membersOf(state, context.isLinked),
+    membershipVersion: state.replica?.rosterVersion ?? 0,
     groups: [groupStatusOf(state)],
   };
+}
+
+function membersOf(state: ReplicatedState, isLinked: MachineContext['isLinked']): readonly MemberStatus[] {
+  const { replica, founders, raft, heard, strangers = [] } = state;
+  const isConnected = (node: number): boolean =>
+    node === nodeOf(raft.self)
+      ? state.cluster !== 0
+      : isLinked(node) && heard[node]?.cluster !== 0 && !strangers.includes(node);
+  return listedMembers(replica?.roster ?? founders, raft.config).map(({ node, address, role }) => ({
+    node,
+    address,
+    role,
+    isConnected: isConnected(node),
+  }));
 }
 
 export function groupStatusOf({

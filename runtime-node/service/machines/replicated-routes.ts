@@ -79,7 +79,8 @@ function describe(answer: Answer): ChangeAnswer | MembersAnswer {
     members: answer.members.map(({ node, address, role, votes, isAlive, heardMsAgo, lag }) => ({
       nodeId: node,
       endpoint: address,
-      role: role === 'voter' ? 'Voter' : 'Learner',
+      role: role === 'learner' ? 'Learner' : 'Voter',
+      ...(role === 'leaving' && { leaving: true }),
       priority: 1,
       joinedVersion: 0,
       storage: null,

@@ -1,7 +1,8 @@
 /** Logs the cluster's members whenever they change, and what the change means for this node. */
 
+import type { NodeId } from '../../../core/machine/units.js';
 import type { NodeOptions } from '../../../core/settings/options.js';
-import { radixForEach } from '../../../core/collections/radix-array.js';
+import { votesAnywhere } from '../../../core/placement/leaving.js';
 import { FIRST_REJOINED_ID, nodeOfMember } from '../../../core/placement/member-id.js';
 import {
   memberOfNode,
@@ -11,7 +12,6 @@ import {
   type Roster,
 } from '../../../core/placement/roster.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { isMember } from '../../../core/raft/configuration.js';
 import type { Log } from '../../adapter/support/log.js';
 import { onTick } from '../../adapter/support/tick.js';
 
@@ -42,11 +42,11 @@ export function watchMembership(
       if (memberOfNode(roster, node) === undefined) {
         log.warn(
           { event: 'removed', version: roster.version },
-          `node ${node} is no member of the cluster any more: it takes no requests, and hands over what it still has`,
+          `node ${node} is no member of the cluster any more: it hands over what it leads, and takes requests only for as long as it votes`,
         );
       }
     }
-    if (saidOut || memberOfNode(roster, node) !== undefined || !isOut(now)) return;
+    if (saidOut || !isOut(node, now)) return;
     saidOut = true;
     log.warn(
       { event: 'out' },
@@ -69,13 +69,7 @@ function sayWhoRejoins(before: Roster | undefined, roster: Roster, log: Log): vo
   }
 }
 
-/** Whether this node is no longer a member of any partition's Raft group, as far as it knows. */
-export function isOut({ groups }: NodeState): boolean {
-  let out = true;
-  radixForEach(groups, ({ raft }) => {
-    const config = raft.configs[raft.configs.length - 1];
-    const isLeftOut = config !== undefined && raft.leftOutAt > config.index;
-    if (isMember(raft.config, raft.self) && !isLeftOut) out = false;
-  });
-  return out;
+/** Whether this node is no member and votes in no partition, as far as it knows. */
+export function isOut(node: NodeId, { groups, membership: { roster } }: NodeState): boolean {
+  return (roster === undefined || memberOfNode(roster, node) === undefined) && !votesAnywhere(groups);
 }

@@ -3,6 +3,7 @@
 import type { IdentityStatus } from '../../../core/actors/identity/status.js';
 import type { ClockStatus } from '../../../core/clock/cluster-time.js';
 import type { GroupStatus } from '../../../core/node/status.js';
+import type { MemberStatus } from '../../adapter/support/member-answers.js';
 
 /** A node's status, as in `wavetank status`. */
 export interface ServerStatus {
@@ -17,6 +18,9 @@ export interface ServerStatus {
   /** The number of threads that may have partitions. */
   readonly threads?: number;
   readonly voters: readonly number[];
+  /** All members as this node knows them, and the version of that list. Absent while the node starts. */
+  readonly members?: readonly MemberStatus[];
+  readonly membershipVersion?: number;
   /** Which cluster the data folder belongs to, and what the node waits for; absent from nodes that do not check it. */
   readonly identity?: IdentityStatus;
   /** The groups of which the node has a replica. */

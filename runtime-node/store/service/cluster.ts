@@ -80,6 +80,7 @@ export function describeReport(answer: AdminAnswer): MembersAnswer {
     nodeId: member.node,
     endpoint: member.address,
     role: member.role === 'voter' ? 'Voter' : 'Learner',
+    ...(member.isLeaving && { leaving: true }),
     priority: member.priority,
     joinedVersion: member.since,
     storage: member.storage === undefined || member.storage === '' ? null : member.storage,

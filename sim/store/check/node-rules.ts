@@ -15,6 +15,7 @@ import { COPY_TERM, type RepairMessage } from '../../../core/messages/repair.js'
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
 import type { RunContext } from '../../system/system.js';
 import { requestsInTransit } from '../threads/machine.js';
@@ -293,6 +294,8 @@ function checkStep(
   if (step.state.halted || (!timerFired && heard.length === 0)) return;
   const places = snapshots?.maxSnapshotsSending ?? Number.POSITIVE_INFINITY;
   const isSending = before.sending.length >= places || step.state.sending.length >= places;
+  const isUnverified = (peer: number): boolean =>
+    step.state.identity?.verified.includes(nodeOfMember(peer as NodeId)) === false;
   radixForEach(step.state.groups, (group, id) => {
     if (thread?.has(id) === false) return;
     const { raft } = group;
@@ -311,6 +314,6 @@ function checkStep(
       leases?.checkHolder(historyOf(id), raft, nowMs);
     }
     const said = heardBy(heard, id) ?? NOTHING_HEARD;
-    checkCare(raftHistoryOf(node, id), raft, said, timerFired, nowMs, ofNode, isSending);
+    checkCare(raftHistoryOf(node, id), raft, said, timerFired, nowMs, ofNode, isSending, isUnverified);
   });
 }

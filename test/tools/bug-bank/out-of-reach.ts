@@ -3,6 +3,18 @@
 /** Unit tests find each of these. */
 export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'waiting-node-counted-on',
+  'other-cluster-heard',
+  'other-cluster-addressed',
+  'new-process-trusted',
+  'founders-outgrown',
+  'replaced-founders-found-again',
+  'joining-node-founds',
+  'replicated-stranger-counts',
+  'replicated-founders-found-again',
+  'leaving-voter-refuses',
+  'leaving-voter-dropped-early',
+  'removed-node-abandons-sessions',
+  'removed-node-finds-no-leader',
   'unknown-command-retried',
   'ready-without-vote',
   'stop-counts-on-empty-node',

@@ -487,6 +487,7 @@ function careOf(raftHistory: RaftHistory, leader: Raft, peer: number, nowMs: num
  * behind. Called after the effects of the turn.
  *
  * @param isSending whether the node is at its limit of concurrent snapshots, so that another follower has to wait.
+ * @param isUnverified whether a peer has not shown the cluster's id yet. The leader must send it nothing until then.
  */
 export function checkCare(
   raftHistory: RaftHistory,
@@ -496,6 +497,7 @@ export function checkCare(
   nowMs: number,
   limits: GroupLimits,
   isSending = false,
+  isUnverified: (peer: number) => boolean = () => false,
 ): void {
   if (leader.role !== 'leader') return;
   // Drop the records of nodes that are no longer members. They start anew if they are added again.
@@ -524,6 +526,7 @@ export function checkCare(
       care.neglectedSinceMs = nowMs;
       care.slept = leader.rest.asleep;
     }
+    if (isUnverified(peer)) care.heartbeatAtMs = nowMs;
     if (nowMs - care.heartbeatAtMs > 2 * heartbeatIntervalMs) {
       broken(
         'followers are kept',

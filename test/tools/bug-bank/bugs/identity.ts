@@ -7,6 +7,8 @@ const membership = bugsOf('membership');
 const IDENTITY = 'core/actors/identity/state.ts';
 const IDENTIFYING = 'core/actors/identity/identifying.ts';
 const ENROLLING = 'core/actors/identity/enrolling.ts';
+const PEERS = 'core/actors/identity/peers.ts';
+const FOUNDING = 'core/replicated/founding.ts';
 const MAIL = 'core/node/member-mail.ts';
 
 export const IDENTITIES: readonly Bug[] = [
@@ -102,5 +104,93 @@ export const IDENTITIES: readonly Bug[] = [
       'if (outbox.changes.length === 0 && write - 1 <= durableWrite) sendAtOnce',
       'if (outbox.changes.length >= 0 && write > 0) sendAtOnce',
     ),
+  ),
+  membership(
+    'other-cluster-heard',
+    'a node handles the messages of a node of another cluster',
+    edit(
+      PEERS,
+      'if (state.verified.includes(from) || from === state.node) return true;',
+      'if (from > 0) return true;',
+    ),
+  ),
+  membership(
+    'other-cluster-addressed',
+    'a node sends its data to a node of another cluster',
+    edit(
+      PEERS,
+      'if (messages.every(isVerified)) return messages;',
+      'if (messages.length > 0) return messages;',
+    ),
+  ),
+  membership(
+    'new-process-trusted',
+    'what a peer has shown counts for the next process on its address',
+    edit(PEERS, 'verified: state.verified.filter((other) => other !== node)', 'verified: state.verified'),
+  ),
+  membership(
+    'founders-outgrown',
+    'a cluster grows until the flags of its founders can create a second one',
+    edit('core/raft/founders.ts', 'founders > 0 && 2 * founders <= members', 'founders > 0 && members < 0'),
+  ),
+  membership(
+    'replaced-founders-found-again',
+    'emptied founders that have heard of their cluster create a second one',
+    edit(IDENTITY, ' && !hasMetCluster && ', ' && (hasMetCluster || !hasMetCluster) && '),
+  ),
+  membership(
+    'joining-node-founds',
+    'a node that is to join a cluster helps to create one',
+    edit(IDENTITY, 'named.length > 0;', 'named.length >= 0;'),
+  ),
+  membership(
+    'replicated-stranger-counts',
+    'a replicated service takes the clock of a node of another cluster, and sends it entries',
+    edit(
+      FOUNDING,
+      'const isStranger = isForeign(state.cluster, cluster);',
+      'const isStranger = cluster < 0;',
+    ),
+  ),
+  membership(
+    'replicated-founders-found-again',
+    'emptied founders of a replicated service that have heard of their cluster create a second one',
+    edit(
+      FOUNDING,
+      'cluster === 0 && state.cluster === 0 && !mayFound(state)',
+      'cluster < state.cluster - Infinity',
+    ),
+  ),
+  membership(
+    'leaving-voter-refuses',
+    'a replaced node refuses clients although it still votes',
+    edit(
+      'core/actors/views.ts',
+      '(!turn.isMuted && servesWhileLeaving(',
+      '(turn.isMuted && servesWhileLeaving(',
+    ),
+  ),
+  membership(
+    'leaving-voter-dropped-early',
+    'a group drops a replaced node that still votes in another group',
+    edit(
+      'core/placement/leaving.ts',
+      'if (kept.length === 0) return roster;',
+      'if (kept.length >= 0) return roster;',
+    ),
+  ),
+  membership(
+    'removed-node-abandons-sessions',
+    'a removed node refuses the calls of its open transactions, whose locks then block others',
+    edit(
+      'core/actors/coordinator/coordinator.ts',
+      'if (!isOwn && !servesClients(turn))',
+      'if (!servesClients(turn))',
+    ),
+  ),
+  membership(
+    'removed-node-finds-no-leader',
+    'a removed node waits for leaders that no longer talk to it',
+    edit('core/actors/views.ts', ' || isLeaving(turn, stored)) return false;', ') return false;'),
   ),
 ];

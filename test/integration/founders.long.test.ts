@@ -1,0 +1,43 @@
+/** A cluster of real processes grows from one node. */
+
+import { expect, it, onTestFailed, onTestFinished } from 'vitest';
+import { run } from '../upgrades/program.js';
+import { createRealCluster, UNHURRIED_FLAGS } from './real-cluster.js';
+import { registryFile } from './service-file.js';
+
+const said = (code: number, text: string) => ({ code, text: expect.stringContaining(text) as unknown });
+const LONG = { timeout: 120_000, interval: 500 };
+
+it.each([
+  ['the store', () => ['--partitions', '1', '--threads', '1', ...UNHURRIED_FLAGS]],
+  ['a replicated service', () => ['--system', registryFile()]],
+])(
+  '%s grows only when its first node has left its --peers, and status knows all members',
+  async (_, flagsOf) => {
+    const flags = flagsOf();
+    const cluster = await createRealCluster(1, 2, flags);
+    onTestFinished(() => cluster.destroy());
+    onTestFailed(() => void process.stderr.write(cluster.logs()));
+    const at = ['--timeout', '60000', '--endpoints', `${cluster.endpoints[0]}`];
+    const add = () => run(['members', 'add', '2', '--address', cluster.peerAddress(2), ...at]);
+    const status = () => run(['status', ...at]);
+    cluster.start(1);
+    expect(await add()).toEqual(said(1, 'node 1 would create a second cluster'));
+
+    await cluster.kill(1);
+    cluster.joinFromNowOn(1, 2);
+    for (const node of [1, 2]) cluster.start(node);
+    expect(await add()).toEqual(said(0, 'done'));
+    await expect.poll(status, LONG).toEqual(said(0, `voter at ${cluster.peerAddress(2)}: connected`));
+
+    await cluster.kill(2);
+    await expect.poll(status, LONG).toEqual(said(1, `voter at ${cluster.peerAddress(2)}: down`));
+
+    await cluster.kill(1);
+    const old = ['--id', '1', '--client', '127.0.0.1:0', '--peers', `1=${cluster.peerAddress(1)}`];
+    expect(await run(['serve', ...old, '--data', cluster.folderOf(1), ...flags])).toEqual(
+      said(1, 'the cluster has 2 members, but the --peers of node 1 needs only 1'),
+    );
+  },
+  280_000,
+);
