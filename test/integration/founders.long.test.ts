@@ -9,12 +9,12 @@ const said = (code: number, text: string) => ({ code, text: expect.stringContain
 const LONG = { timeout: 120_000, interval: 500 };
 
 it.each([
-  ['the store', () => ['--partitions', '1', '--threads', '1', ...UNHURRIED_FLAGS]],
-  ['a replicated service', () => ['--system', registryFile()]],
+  ['the store', () => Promise.resolve(['--partitions', '1', '--threads', '1', ...UNHURRIED_FLAGS])],
+  ['a replicated service', async () => ['--system', await registryFile()]],
 ])(
   '%s grows only when its first node has left its --peers, and status knows all members',
   async (_, flagsOf) => {
-    const flags = flagsOf();
+    const flags = await flagsOf();
     const cluster = await createRealCluster(1, 2, flags);
     onTestFinished(() => cluster.destroy());
     onTestFailed(() => void process.stderr.write(cluster.logs()));

@@ -350,7 +350,9 @@ function foundersOf(turn: Turn, state: Identity): readonly Founder[] | undefined
   const { node, storage, named, answers } = state;
   const without = exceptions(turn.options, state);
   const needed = named.filter((other) => !without.includes(other));
-  if (needed[0] !== node || 2 * needed.length <= named.length) return undefined;
+  if (needed[0] !== node) return undefined;
+  // The exceptions of several nodes may leave too few to elect a leader.
+  if (2 * needed.length <= named.length) return undefined;
   const founders: Founder[] = [];
   for (const other of named) {
     const heard = answers.find((one) => one.node === other)?.answer;
