@@ -29,7 +29,7 @@ export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'burst-of-scripts-in-sessions',
 ];
 
-export const OUT_OF_REACH = `No scenario turns a voter into a learner, so none finds demoted-forgotten.
+export const OUT_OF_REACH = `Only a voter that leaves becomes a learner, so few seeds can find demoted-forgotten.
 Unit tests find these mistakes, which the default sweep may miss:
 - ${FOUND_BY_UNIT_TESTS.join(', ')}
 - those of entities that need a full outbox, a refused message, a reused idempotency key or changed steps of a workflow
