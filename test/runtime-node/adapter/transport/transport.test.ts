@@ -117,7 +117,7 @@ function sent(body: Uint8Array): Buffer {
 }
 
 const hello = {
-  ...protocolsAt(9),
+  ...protocolsAt(10),
   cluster: 'test',
   node: 2,
   partitions: 8,
