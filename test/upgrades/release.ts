@@ -57,13 +57,20 @@ export async function importRelease<Module>(release: ReleaseNumber, file: string
   return (await import(pathToFileURL(join(releaseFolder(release), 'dist', file)).href)) as Module;
 }
 
+/** From release 0.8.0 on, the entry of the core no longer exports these. */
+const CODECS = ['messages/node-message', 'records/stored', 'operations/command'].map(
+  (name) => `core/wire/${name}.js`,
+);
+
 export async function loadRelease(release: ReleaseNumber): Promise<Release> {
   const files =
     release === 1
       ? ['core/wire/snapshot-chunk.js']
       : ['core/wire/records/snapshot-chunk.js', `sim/${release === 2 ? '' : 'store/'}check/key-pages.js`];
   const modules = await Promise.all(
-    ['core/index.js', ...files].map((file) => importRelease<object>(release, file)),
+    ['core/index.js', ...files, ...(release >= 9 ? CODECS : [])].map((file) =>
+      importRelease<object>(release, file),
+    ),
   );
   return Object.assign({ newestVersion: release }, ...modules) as Release;
 }
