@@ -15,6 +15,7 @@ const RELEASES = [
   { release: '0.5.0', files: '3321292d' },
   { release: '0.6.0', files: '29f694c0' },
   { release: '0.7.0', files: 'edcd616c' },
+  { release: '0.8.0', files: 'a8a5c439' },
 ];
 
 function sweep({

@@ -14,6 +14,7 @@ const OUTPUTS = {
   'outside-services': '/charges ch_1 EUR 12',
   'machine-server': '7 true',
   alarm: 'page-web nobody 0',
+  'roles-and-mirror': '1 2 1 10',
 };
 const WAVETANK = resolve('dist/runtime-node/cli/main.js');
 const FLAGS = '--strict --skipLibCheck --target esnext --module nodenext --types node'.split(' ');
@@ -76,6 +77,7 @@ test.each([
   { release: '3321292d', scenario: 'failure-3321292d.jsonl', trace: 'failure-3321292d.jsonl' },
   { release: '29f694c0', scenario: 'failure-29f694c0.jsonl', trace: 'failure-29f694c0.jsonl' },
   { release: 'edcd616c', scenario: 'failure-edcd616c.jsonl', trace: 'failure-edcd616c.jsonl' },
+  { release: 'a8a5c439', scenario: 'failure-a8a5c439.jsonl', trace: 'failure-a8a5c439.jsonl' },
 ])(
   'the failure of a service that $release saved fails again, and its trace shows its events',
   ({ scenario, trace }) => {
@@ -107,6 +109,7 @@ test.each([
   { release: '3321292d', trace: 'failure-3321292d.jsonl' },
   { release: '29f694c0', trace: 'failure-29f694c0.jsonl' },
   { release: 'edcd616c', trace: 'failure-edcd616c.jsonl' },
+  { release: 'a8a5c439', trace: 'failure-a8a5c439.jsonl' },
 ])('a trace of $release with the answers of Postgres to its queries shows its events', ({ trace }) => {
   expect(expectEvents('database', trace)).toMatch(/^broken /m);
 });
@@ -124,6 +127,9 @@ test.each([
   { trace: 'own-edcd616c.jsonl', system: 'own.mjs', broken: 'a list is short' },
   { trace: 'replicated-small-edcd616c.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
   { trace: 'billing-edcd616c.jsonl', system: 'billing.mjs', broken: 'few bills are paid' },
+  { trace: 'own-a8a5c439.jsonl', system: 'own.mjs', broken: 'a list is short' },
+  { trace: 'replicated-small-a8a5c439.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
+  { trace: 'billing-a8a5c439.jsonl', system: 'billing.mjs', broken: 'few bills are paid' },
 ])(
   'the trace $trace of a machine shows its events, and its scenario fails again',
   ({ trace, system, broken }) => {

@@ -202,15 +202,18 @@ describe('the debugger in a terminal', () => {
 describe('a trace of a release', () => {
   const CHANGED = 'traces/format-3.jsonl';
 
-  it.each([2, 3, 4, 6, 7, 8, 9, 10])('with format %i shows its last event in every view', async (format) => {
-    const old = `traces/format-${format}.jsonl`;
-    const last = parseTrace(readFileSync(old, 'utf8')).lines.length;
+  it.each([2, 3, 4, 6, 7, 8, 9, 10, 11])(
+    'with format %i shows its last event in every view',
+    async (format) => {
+      const old = `traces/format-${format}.jsonl`;
+      const last = parseTrace(readFileSync(old, 'utf8')).lines.length;
 
-    for (const view of [[], ['--why', `${last}`], ['--break', `line == ${last}`]])
-      expect((await replay(old, ...view)).output).toMatch(new RegExp(` ${last} +[0-9.]+ ms`));
-    for (const kind of ['svg', 'perfetto', 'shiviz'])
-      expect((await replay(old, '--export', kind, '--from', `${last}`)).exitCode).toBe(0);
-  });
+      for (const view of [[], ['--why', `${last}`], ['--break', `line == ${last}`]])
+        expect((await replay(old, ...view)).output).toMatch(new RegExp(` ${last} +[0-9.]+ ms`));
+      for (const kind of ['svg', 'perfetto', 'shiviz'])
+        expect((await replay(old, '--export', kind, '--from', `${last}`)).exitCode).toBe(0);
+    },
+  );
 
   it('says that our code has changed, and how to run the scenario', async () => {
     const { exitCode, output } = await replay(CHANGED);

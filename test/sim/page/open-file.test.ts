@@ -44,6 +44,12 @@ describe('a trace', () => {
     expect(endOf(readFileSync(`traces/format-${format}.jsonl`)).notes[0]).toContain('sim --scenario');
   });
 
+  it('of the last release opens, whether or not the state of a node has changed since', () => {
+    const [note] = endOf(readFileSync('traces/format-11.jsonl')).notes;
+
+    expect(note).toMatch(/matches the record in all 200 steps|sim --scenario/);
+  });
+
   it('may be saved by Windows', () => {
     const saved = `\ufeff${trace.replaceAll('\n', '\r\n')}\r\n`;
 

@@ -13,7 +13,7 @@ import { long, sampleOf } from '../../../support/tiers.js';
 
 const TRACES = join(SCENARIO_FOLDER, '..');
 const MISTAKES = new Map([...BUGS, ...FALSE_ALARMS].map((bug) => [bug.id, bug]));
-const RELEASED_FORMATS = [2, 3, 4, 6, 7, 8, 9, 10];
+const RELEASED_FORMATS = [2, 3, 4, 6, 7, 8, 9, 10, 11];
 
 /** Scenarios that once showed a bug, and no longer reach it. */
 const FORMER = join(import.meta.dirname, 'former-findings');
