@@ -1,5 +1,6 @@
 /** Compares data by its contents, so that a copy counts as its original. The order of fields and entries counts, as it does in storage. */
 
+import { bytesIn } from './copies.js';
 import { equalBytes } from './equal-bytes.js';
 import { isDate } from './date.js';
 import { mixBytes, mixText } from './digest.js';
@@ -15,6 +16,7 @@ export function isSameData(a: unknown, b: unknown, depth: number = 0): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
   if (depth > DEEPEST || Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
   if (a instanceof Uint8Array) return equalBytes(a, b as Uint8Array);
+  if (isBinary(a)) return equalBytes(bytesIn(a), bytesIn(b as typeof a));
   if ((a instanceof Map || a instanceof Set) && a.size !== (b as typeof a).size) return false;
   const [ofA, ofB] = [partsOf(a), partsOf(b)];
   if (ofA === undefined || ofA.length !== ofB?.length) return false;
@@ -45,6 +47,10 @@ export function hashOfData(value: unknown, levels: number = HASHED_LEVELS, hash:
   if (value instanceof Uint8Array) return mixBytes(hash, value);
   const parts = levels === 0 ? [] : (partsOf(value) ?? []);
   return parts.reduce<number>((sum, part) => hashOfData(part, levels - 1, sum), hash);
+}
+
+function isBinary(value: object): value is ArrayBuffer | ArrayBufferView {
+  return ArrayBuffer.isView(value) || value instanceof ArrayBuffer;
 }
 
 /** Undefined for an instance of a class. */

@@ -4,8 +4,7 @@
  */
 
 import { isDraftable } from 'immer';
-import { decodeOrThrow } from '../data/codec.js';
-import { drafts } from '../data/drafts.js';
+import { copyOf } from '../data/copies.js';
 import { utf8Bytes } from '../data/utf8.js';
 import type { Entity } from '../machine/entity.js';
 import { storedReason, textOf } from '../machine/error-text.js';
@@ -14,7 +13,7 @@ import { plainEnvelope, type Envelope } from '../operations/entity-command.js';
 import { messageForResult, resultIn, withResultKept } from './call-results.js';
 import { bytesOfTimers, checkOutbox, contextOf, type Asked } from './context.js';
 import { convertedCall, convertedTimers, hasOldMessages } from './converting.js';
-import { checkSize, encodeWithin, type Encoding } from './encoding.js';
+import { checkSize, decodeToChange, encodeWithin, type Encoding } from './encoding.js';
 import { outboxAfterErasure } from './erasure.js';
 import { ASYNC_ERRORS } from './errors.js';
 import { isHandled, withHandled } from './handled.js';
@@ -31,9 +30,6 @@ const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 3_600_000;
 const NO_BYTES = new Uint8Array(0);
 
-const ABOUT_A_PROXY = /proxy that has been revoked|could not be cloned/;
-const DRAFT_REMEDY = 'the state is an immer draft: copy a part of it before you freeze, clone or keep it';
-
 /** The record after a message. Never throws. */
 export function handleMessage(entity: Entity, before: EntityRecord, input: EntityInput): EntityRecord {
   try {
@@ -41,8 +37,7 @@ export function handleMessage(entity: Entity, before: EntityRecord, input: Entit
     return runHandler(entity, before, input);
   } catch (error) {
     input.onThrown?.(error);
-    const text = textOf(error);
-    return failMessage(before, input, ABOUT_A_PROXY.test(text) ? `${text}; ${DRAFT_REMEDY}` : text);
+    return failMessage(before, input, textOf(error));
   }
 }
 
@@ -97,11 +92,12 @@ export function stateInRecord(entity: Entity, { state, version }: EntityRecord):
     throw new Error(
       `its state has version ${version}, and this code has version ${entity.version}: use the newer code`,
     );
-  const stored = decodeOrThrow(codec, state ?? codec.encode(entity.initial), 'its state');
+  const stored = decodeToChange(codec, state ?? codec.encode(entity.initial), 'its state');
   if (state === null || version === entity.version || entity.migrate === undefined) return stored;
   const migrated = entity.migrate(stored, version);
   if (!isDraftable(migrated)) throw new Error('migrate must return the new state');
-  return migrated;
+  // It may have parts of `initial`, which the handler must not change.
+  return copyOf(migrated);
 }
 
 function handleEnvelope(
@@ -206,11 +202,9 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
     failure: undefined,
     isOver: false,
   };
-  // `stored` is already a new copy. Workflows use the framework's own handler, so they skip the immer draft, which would double
-  // the cost of a step.
+  // It is a new copy, so the handler changes it in place, and a failure leaves no trace.
   const stored = stateInRecord(entity, before) as object;
   const shape = entity.isWorkflow ? undefined : checkShape(entity, before, stored);
-  const draft = entity.isWorkflow ? stored : drafts.createDraft(stored);
   const isLimited = !entity.isWorkflow;
   const context = contextOf(entity, asked, {
     id,
@@ -224,8 +218,8 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
   if (entity.isWorkflow)
     Object.assign(context, { [WORKFLOW_HOST]: workflowHostOf(entity, asked, before, input) });
   const returned: unknown = entity.receive(
-    draft,
-    decodeOrThrow(entity.codec, message, 'the message'),
+    stored,
+    decodeToChange(entity.codec, message, 'the message'),
     context,
   );
   asked.isOver = true;
@@ -236,9 +230,7 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
   if (destroys && outbox.some(({ next }) => next !== null))
     throw new Error('destroy would lose the results of open calls: wait for them first');
   const timers = destroys ? [] : asked.timers;
-  const state = destroys
-    ? null
-    : encodeWithin(limits, draft === stored ? stored : drafts.finishDraft(draft), 'the state');
+  const state = destroys ? null : encodeWithin(limits, stored, 'the state');
   const bytes = bytesOfTimers(timers) + (state?.length ?? 0);
   checkSize(limits, bytes, `the state with its ${timers.length} timers`);
   const eventBytes = events.reduce((sum, event) => sum + event.bytes.length, events.length);
@@ -290,6 +282,6 @@ function timersLeft({ timers }: EntityRecord, { timer }: EntityInput): EntityTim
 function refuseReturned(returned: unknown): void {
   if (returned === undefined) return;
   if (!isPromise(returned))
-    throw new Error('receive returned a value; change the draft, and answer with reply(…)');
+    throw new Error('receive returned a value; change the state, and answer with reply(…)');
   throw new Error(`${ASYNC_ERRORS.receive}; a handler cannot wait, so remove \`async\``);
 }

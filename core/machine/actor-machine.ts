@@ -5,9 +5,9 @@
  * the turn makes one write. Outgoing messages wait for that write and all earlier ones, unless their sender says `now`.
  */
 
-import { isDraft } from 'immer';
+import { copyOf } from '../data/copies.js';
 import { finish, mixWord } from '../data/digest.js';
-import { drafts, withoutDrafts } from '../data/drafts.js';
+import { openDraft, withCloneRemedy, withoutDrafts, type OpenDraft } from '../data/drafts.js';
 import { checkDurability, restore, writeChanges, type ListPlaces } from './actor-records.js';
 import type { Actor, Addressable, ProtocolContext, SendTime } from './actor.js';
 import { problemWithFields } from './definition-fields.js';
@@ -187,7 +187,7 @@ function step(member: Member, before: AnyState, turn: AnyTurn): Step<AnyState, A
         );
       mail.push({
         to: member.front,
-        call: (actor, own, context) => actor.request?.(own, event.request, event.token, context),
+        call: (actor, own, context) => actor.request?.(own, copyOf(event.request), event.token, context),
       });
     } else if (event.type === 'TimerFired') {
       for (const { at, message } of timers) if (at <= turn.now.monotonic) mail.push(deliveryOf(message));
@@ -201,8 +201,9 @@ function step(member: Member, before: AnyState, turn: AnyTurn): Step<AnyState, A
   return turn.isTraced === true ? { ...closed, messages: output.messages } : closed;
 }
 
+/** A handler gets a copy, which it may change and keep. The message itself may be part of a turn, a timer or the sender's state. */
 function deliveryOf(message: Addressable): Delivery {
-  return { to: message.to, call: (actor, own, context) => actor.receive?.(own, message, context) };
+  return { to: message.to, call: (actor, own, context) => actor.receive?.(own, copyOf(message), context) };
 }
 
 function timeoutOf(timer: NamedTimer): Delivery {
@@ -211,7 +212,7 @@ function timeoutOf(timer: NamedTimer): Delivery {
 
 /** The output of the actors in a turn. */
 interface Output {
-  readonly opened: Map<string, object>;
+  readonly opened: Map<string, OpenDraft>;
   readonly leaving: Record<SendTime, (Send<Addressable> | Reply<unknown>)[]>;
   readonly timers: AnyState['timers'][number][];
   /** All timers that are set now. */
@@ -219,8 +220,10 @@ interface Output {
   readonly messages: InternalMessage[];
 }
 
-function draftOf(actor: string, state: unknown): object {
-  if (typeof state === 'object' && state !== null) return drafts.createDraft(state);
+function draftOf(actor: string, state: unknown, { copyForDebugger }: AnyTurn): OpenDraft {
+  const copy = copyForDebugger?.(state);
+  if (copy !== undefined) return { draft: copy as object, finish: () => copy };
+  if (typeof state === 'object' && state !== null) return openDraft(state);
   throw new TypeError(
     `the state of the actor "${actor}" is ${String(state)}, but handlers can only change an object. Write \`initial: { value: … }\``,
   );
@@ -229,9 +232,10 @@ function draftOf(actor: string, state: unknown): object {
 function deliver(
   { actors, node, nodes, peers, neighbours }: Member,
   state: AnyState,
-  { now, entropy, copyForDebugger }: AnyTurn,
+  turn: AnyTurn,
   mail: Delivery[],
 ): Output {
+  const { now, entropy } = turn;
   const output: Output = {
     opened: new Map(),
     leaving: { now: [], durable: [] },
@@ -253,7 +257,7 @@ function deliver(
       throw new Error(
         `a message is for the actor "${to}", but \`to\` must be one of ${[...actors.keys()].join(', ')}`,
       );
-    if (!opened.has(to)) opened.set(to, copyForDebugger?.(state.actors[to]) ?? draftOf(to, state.actors[to]));
+    if (!opened.has(to)) opened.set(to, draftOf(to, state.actors[to], turn));
     const context: ProtocolContext<Addressable, unknown> = {
       node,
       nodes,
@@ -297,7 +301,13 @@ function deliver(
       refuse(context, 'peers');
       if (neighbours === undefined) refuse(context, 'neighbours');
     }
-    if (isPromise(call(actor, opened.get(to), context)))
+    let returned: unknown;
+    try {
+      returned = call(actor, opened.get(to)?.draft, context);
+    } catch (thrown) {
+      throw withCloneRemedy(thrown);
+    }
+    if (isPromise(returned))
       throw new Error(
         `a handler of the actor "${to}" returned a promise, but it cannot wait. Remove \`async\`, and go on after a message or a timer`,
       );
@@ -349,8 +359,8 @@ function close(
   const actors = { ...state.actors };
   const changes = [...conversion];
   let { lists } = state;
-  for (const [key, draft] of output.opened) {
-    const value: unknown = isDraft(draft) ? drafts.finishDraft(draft) : draft;
+  for (const [key, opened] of output.opened) {
+    const value = opened.finish();
     if (value !== actors[key])
       lists = writeChanges(changes, [key, member.actors.get(key) ?? {}], {
         before: actors[key],

@@ -29,7 +29,7 @@ export interface EntityDefinition<State, Message, Reply, Context = EntityContext
   readonly name: string;
   /** The state before the first message: an object, an array, a `Map` or a `Set`. */
   readonly initial: State;
-  /** Handles one message by changing the draft. It must be pure, and it cannot wait. If it throws, nothing changes. */
+  /** Handles one message by changing the state in place. It must be pure, and it cannot wait. If it throws, nothing changes. */
   receive(state: Draft<State>, message: Message, context: Context): void;
   /** Validates the messages of clients. The handler gets the schema's output. Messages of timers and entities are not checked. Without it, clients may send anything that has no field `result`. */
   readonly schema?: Schema<NoInfer<Message>>;

@@ -5,8 +5,8 @@
 
 import { mapGet } from '../collections/ordered-map.js';
 import { childFor, isBranch, type Leaf, type TreeNode } from '../collections/tree-node.js';
+import { copyOf, isObject } from '../data/copies.js';
 import { readValue } from '../data/tagged-json.js';
-import { copyOf, isObject } from './copies.js';
 import type { Row, Table } from './table.js';
 
 export interface Cell {

@@ -4,9 +4,10 @@
  */
 
 import { spend, type Budget } from '../data/budget.js';
+import { isObject } from '../data/copies.js';
 import { readValue, writeValue } from '../data/tagged-json.js';
 import { Scan, valueOf, type Cell } from './cells.js';
-import { isObject, isUnchanged } from './copies.js';
+import { isUnchanged } from './unchanged.js';
 import { ENTRIES_IN, keysIn, spanOf, type KeyRange } from './key-ranges.js';
 import { encodeWithin, MAX_VALUE_BYTES, NotStorable } from './limits.js';
 import { EMPTY_TABLE, valueIn, withoutRow, withRow, type Table } from './table.js';

@@ -6,7 +6,7 @@
 import { countBelow, isBranch, type Leaf, type TreeNode } from '../collections/tree-node.js';
 import { readValue } from '../data/tagged-json.js';
 import type { Contents, OpenState } from './contents.js';
-import { isUnchanged } from './copies.js';
+import { isUnchanged } from './unchanged.js';
 import { limitOf, type InternalLimits } from './internal-limits.js';
 import { ascending, isInSpan, type Span } from './key-ranges.js';
 import type { Row, Table } from './table.js';

@@ -3,9 +3,9 @@
  * service the request with its changes.
  */
 
+import { copyOf } from '../../core/data/copies.js';
 import { reportFormOf } from '../story/form.js';
 import type { WatchedRun } from '../story/watch.js';
-import { thawedCopy } from '../system/freeze.js';
 import { machineAt, momentAt, type Timeline } from '../trace/timeline.js';
 import { framesIn, type SourceLine } from '../world/place.js';
 import type { Failure } from '../world/state.js';
@@ -144,6 +144,6 @@ function stepAgain(timeline: Timeline, n: number): () => unknown {
   const machine = machineAt(timeline, n);
   if ('start' in line) return () => machine.start(subject.bootOf(line));
   // With this field, the checks of purity do not repeat the step.
-  const turn = { ...subject.turnOf(line), copyForDebugger: thawedCopy };
+  const turn = { ...subject.turnOf(line), copyForDebugger: copyOf };
   return () => machine.step(before, turn);
 }

@@ -1,8 +1,8 @@
 /** The model's values, with what storage loses of them: the class of a `Buffer` or of a collection, getters, and a missing prototype. */
 
+import { isObject } from '../../core/data/copies.js';
 import { dateAt, isDate } from '../../core/data/date.js';
 import { isPlainObject } from '../../core/replicated/contents.js';
-import { isObject } from '../../core/replicated/copies.js';
 
 /** A deep copy that behaves as the original does. An instance of any other class is not copied. */
 export function livingCopy<Value>(value: Value, copies: Map<object, object> = new Map()): Value {

@@ -5,13 +5,13 @@
  */
 
 import { dataCodec, decodeOrThrow } from '../../core/data/codec.js';
-import { drafts } from '../../core/data/drafts.js';
+import { copyOf } from '../../core/data/copies.js';
+import { openDraft, withCloneRemedy } from '../../core/data/drafts.js';
 import { utf8Text } from '../../core/data/utf8.js';
 import { MAX_ENTITY_BYTES } from '../../core/machine/entity.js';
 import { namesItsKey, type Effect } from '../../core/machine/effect.js';
 import { textOf } from '../../core/machine/error-text.js';
 import { failureOf, type AttemptFailure } from '../../core/machine/retries.js';
-import { thawedCopy } from './freeze.js';
 import { withoutOutside, ImpureCall } from './impurity.js';
 import { drawBelow, drawOne, streamOf } from '../world/chance.js';
 import { isPromise } from '../../core/machine/promise.js';
@@ -94,11 +94,7 @@ const OUTAGES = [0, 0, 0, 0, 1, 1, 2, LONGEST_OUTAGE];
 
 export function createFakes(effects: readonly Effect[], around: FakeSurroundings): Fakes {
   const stream = streamOf(around.seed, 'effects');
-  // The state of each fake. Every run copies the initial state, because the copy-on-write drafts do not protect a `Date` in it
-  // from changes.
-  let states: ReadonlyMap<string, unknown> = new Map(
-    effects.map(({ name, fake }) => [name, thawedCopy(fake.initial)]),
-  );
+  let states: ReadonlyMap<string, unknown> = new Map(effects.map(({ name, fake }) => [name, fake.initial]));
   const calls = new Map<string, { readonly number: number; attempts: number }>();
   let underWay = 0;
 
@@ -106,19 +102,19 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
     const { name, fake } = effect;
     const { input, key } = attempt;
     const before = states.get(name);
-    const draft = drafts.createDraft(before as object);
+    const opened = openDraft(before as object);
     const call = (state: object): unknown => {
       const given = decodeOrThrow(dataCodec(), input, 'the input');
       return withoutOutside(() => fake.receive(state, given, key));
     };
-    const again = (): unknown => call(thawedCopy(before) as object);
+    const again = (): unknown => call(copyOf(before) as object);
     let result: unknown;
     try {
-      result = call(draft);
+      result = call(opened.draft);
     } catch (error) {
       if (error instanceof ImpureCall)
         throw new PropertyBroken(around.properties.pure, `the fake of "${name}": ${error.message}`);
-      const failure = failureOf(error);
+      const failure = failureOf(withCloneRemedy(error));
       around.narrator?.received(attempt, before, before, failure.reason, again);
       return failure;
     }
@@ -126,7 +122,7 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
       throw new PropertyBroken(around.properties.succeeds, `the fake of "${name}" ${RETURNS_A_PROMISE}`);
     const outcome = stored(result);
     const shown = outcome instanceof Uint8Array ? outcome : outcome.reason;
-    states = new Map(states).set(name, drafts.finishDraft(draft));
+    states = new Map(states).set(name, opened.finish());
     around.narrator?.received(attempt, before, states.get(name), shown, again);
     around.changed(
       `${name} gets ${utf8Text(input)} with the key ${JSON.stringify(nameOfKey(effect, key))} -> ${typeof shown === 'string' ? shown : utf8Text(shown)}`,

@@ -1,8 +1,8 @@
 /** `wavetank replay --inspect`: replays a trace up to a line, and stops there in Node's debugger. */
 
 import inspector from 'node:inspector';
+import { copyOf } from '../../../core/data/copies.js';
 import type { InspectedTurn } from '../../../core/machine/machine.js';
-import { thawedCopy } from '../../../sim/system/freeze.js';
 import type { AnyMachine } from '../../../sim/trace/any-machine.js';
 import { walkTrace, type Trace, type Walk } from '../../../sim/trace/replay.js';
 import type { TraceSubject } from '../../../sim/trace/subject.js';
@@ -11,7 +11,7 @@ import { stopInUserCode } from './stop-in-user-code.js';
 const DEFAULT_PORT = 9_229;
 const READABLY: Pick<InspectedTurn<never>, 'isTraced' | 'copyForDebugger'> = {
   isTraced: true,
-  copyForDebugger: thawedCopy,
+  copyForDebugger: copyOf,
 };
 
 /** Waits until a debugger connects. `node --inspect=PORT` chooses another port. */

@@ -49,7 +49,6 @@ describe('a message that fails changes neither the state nor the timers', () => 
     ['the limit is 100', (state) => void (state.text = 'x'.repeat(100))],
     ['the state with its 5 timers', (_s, _m, { after }) => [1, 2, 3, 4].forEach((ms) => after(ms, 0))],
     ['but got NaN', (_s, _m, { after }) => after(NaN, 0)],
-    ['is an immer draft', (state) => void structuredClone(state)],
     ['called twice', (_s, _m, { reply }) => [1, 2].forEach(reply)],
     ['returned a value', () => 7],
     ['remove `async`', (): unknown => Promise.reject(new Error('late'))],
@@ -99,6 +98,19 @@ describe('a state of an older version', () => {
     expect([record.version, stateInRecord(newer, record)]).toEqual([3, { old: { n: 1 }, from: 1 }]);
   });
 
+  it('leaves `initial` as it is, although migrate has taken parts of it', () => {
+    const initial = { n: 0, list: [] };
+    const newer = entityOf({
+      version: 2,
+      initial,
+      migrate: (old) => ({ ...initial, ...(old as object) }),
+      receive: (state) => void (state.list as number[]).push(1),
+    });
+
+    expect(stateInRecord(newer, handleMessage(newer, ONE, INPUT))).toEqual({ n: 1, list: [1] });
+    expect(initial.list).toEqual([]);
+  });
+
   it('stays when the migration fails', () => {
     const newer = entityOf({ version: 2, migrate: () => undefined as never });
 
@@ -106,7 +118,48 @@ describe('a state of an older version', () => {
   });
 });
 
-it('another codec gets plain values, not drafts', () => {
+describe('after a rollback of the code', () => {
+  const withField = {
+    initial: { n: 0, more: 0 },
+    receive: (state) => void (state.more = 7),
+  } satisfies Partial<Definition>;
+
+  it('a field that the older code does not know stays', () => {
+    const newer = entityOf(withField);
+
+    const record = handleMessage(entityOf({}), handleMessage(newer, NO_ENTITY_RECORD, INPUT), INPUT);
+
+    expect(stateInRecord(newer, record)).toEqual({ n: 1, more: 7 });
+    expect(handleMessage(newer, record, INPUT).error).toBe('');
+  });
+
+  it('the state of a newer version stays, and the message fails', () => {
+    const record = handleMessage(entityOf({ ...withField, version: 2 }), NO_ENTITY_RECORD, INPUT);
+
+    expect(handleMessage(entityOf({}), record, INPUT)).toEqual({
+      ...record,
+      error: expect.stringContaining('use the newer code'),
+    });
+  });
+});
+
+it('a handler does not change an earlier record through a codec that gives views of its bytes', () => {
+  const entity = entityOf({
+    initial: { bytes: Uint8Array.of(1) },
+    codec: {
+      encode: (state) => Uint8Array.from((state as { bytes: Uint8Array }).bytes),
+      decode: (bytes) => ({ ok: true, value: { bytes } }),
+    },
+    receive: (state) => void (state.bytes as Uint8Array).set((state.bytes as Uint8Array).map((n) => n + 1)),
+  });
+
+  const first = handleMessage(entity, NO_ENTITY_RECORD, INPUT);
+  const second = handleMessage(entity, first, INPUT);
+
+  expect([first.state, second.state]).toEqual([Uint8Array.of(2), Uint8Array.of(3)]);
+});
+
+it('another codec gets plain values', () => {
   const entity = entityOf({
     initial: { at: new Date(5) },
     codec: { encode: serialize, decode: (bytes) => ({ ok: true, value: deserialize(bytes) }) },

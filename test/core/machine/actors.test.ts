@@ -57,6 +57,25 @@ it('a turn makes one write, and answers wait for it unless they say "now"', () =
   expect(done.effects).toMatchObject([{ answer: [0] }, { answer: [0, 1] }, { token: 9 }]);
 });
 
+it('a receiver that changes a message changes neither the state of its sender nor a timer', () => {
+  type Lent = { to: 'taker'; list: number[] };
+  const giver: Actor<{ list: number[] }, Lent> = {
+    initial: { list: [1] },
+    start: ({ list }, { send, after }) => [send({ to: 'taker', list }), after(1, { to: 'taker', list })][0],
+  };
+  const taker: Actor<{ list: number[] }, Lent> = {
+    initial: { list: [] },
+    receive: (own, { list }) => void (own.list = list).push(2),
+  };
+  const pair = createMachine({ actors: { giver, taker } });
+
+  const started = pair.start({ ...at(0), incarnation: 'a', stored: [] }).state;
+  const fired = pair.step(started, { ...at(1), events: [{ type: 'TimerFired' }] }).state;
+
+  expect(fired.actors).toEqual({ giver: { list: [1] }, taker: { list: [1, 2] } });
+  expect(started.timers[0]?.message.list).toEqual([1]);
+});
+
 it('a timer that the host fires too early is set again', () => {
   const { state, effects } = machine.step(start(), { ...at(10), events: asks('later') });
   const fire = (ms: number) => machine.step(state, { ...at(ms), events: [{ type: 'TimerFired' }] });

@@ -10,7 +10,8 @@ import {
   openContents,
   type Contents,
 } from '../../../core/replicated/contents.js';
-import { copyOf, isUnchanged } from '../../../core/replicated/copies.js';
+import { copyOf } from '../../../core/data/copies.js';
+import { isUnchanged } from '../../../core/replicated/unchanged.js';
 import { cutPart, FIRST_CURSOR, joinPart, type Cursor } from '../../../core/replicated/parts.js';
 import { closeWithPatch, patched } from '../../../core/replicated/patch.js';
 import { problemWithRequest, type Request } from '../../../core/replicated/protocol.js';

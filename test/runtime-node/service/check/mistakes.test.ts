@@ -438,7 +438,7 @@ describe('mistakes that only one form allows', () => {
       '`receive` returns the state',
       ofEntity({ receive: () => ({ count: 1 }) }),
       'invalid',
-      'change the draft',
+      'change the state',
     ],
     [
       '`apply` returns the state',

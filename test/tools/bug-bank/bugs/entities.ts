@@ -343,7 +343,7 @@ export const ENTITIES: readonly Bug[] = [
   bug(
     'entity-destroy-keeps-state',
     '`destroy` leaves the state',
-    edit('core/entities/handle.ts', 'const state = destroys\n', 'const state = destroys === null\n'),
+    edit('core/entities/handle.ts', 'const state = destroys ?', 'const state = destroys === null ?'),
   ),
   bug(
     'entity-destroy-keeps-timers',
@@ -369,8 +369,8 @@ export const ENTITIES: readonly Bug[] = [
     'a first message that fails creates the entity',
     edit(
       'core/entities/handle.ts',
-      '    return failMessage(before, input, ABOUT',
-      '    return failMessage({ ...before, state: before.state ?? entity.codec.encode(entity.initial) }, input, ABOUT',
+      '    return failMessage(before, input, textOf',
+      '    return failMessage({ ...before, state: before.state ?? entity.codec.encode(entity.initial) }, input, textOf',
     ),
   ),
   bug(

@@ -90,12 +90,17 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/machine/actors.test.ts': [
     bug(
+      'message-changed-in-place',
+      'a receiver changes the state of the sender through a message',
+      edit('core/machine/actor-machine.ts', 'copyOf(message)', 'message'),
+    ),
+    bug(
       'bare-state-unexplained',
       'a state that is no object gets the error of a library',
       edit(
         'core/machine/actor-machine.ts',
-        "typeof state === 'object' && state !== null) return drafts",
-        'true) return drafts',
+        "typeof state === 'object' && state !== null) return openDraft",
+        'true) return openDraft',
       ),
     ),
   ],

@@ -1,25 +1,9 @@
-/** Copies decoded values, and tells whether a copy was changed. Both cost far less than decoding and encoding. */
+/** Tells whether the copy of a decoded value was changed. That costs far less than encoding it. */
 
-import { dateAt, isDate } from '../data/date.js';
+import { isObject } from '../data/copies.js';
+import { isDate } from '../data/date.js';
 
 type Fields = Record<string, unknown>;
-
-export function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null;
-}
-
-/** @param value what `readValue` gave. */
-export function copyOf(value: unknown): unknown {
-  if (!isObject(value)) return value;
-  if (Array.isArray(value)) return value.map(copyOf);
-  if (value instanceof Uint8Array) return Uint8Array.from(value);
-  if (value instanceof Map) return new Map(copyOf([...value]) as [unknown, unknown][]);
-  if (value instanceof Set) return new Set([...value].map(copyOf));
-  if (Object.getPrototypeOf(value) !== Object.prototype && isDate(value)) return dateAt(value.getTime());
-  const copy: Fields = { ...value };
-  for (const name of Object.keys(copy)) if (isObject(copy[name])) copy[name] = copyOf(copy[name]);
-  return copy;
-}
 
 /** True only if both have the same encoding. @param original what `readValue` gave. */
 export function isUnchanged(original: unknown, copy: unknown): boolean {
