@@ -101,6 +101,7 @@ const ACTOR_FIELDS: Known<Actor<object, Addressable>> = {
   // `checkDurability` has the remedies for a list in `durable`, and for `durableFields`.
   durable: (given, name) => (Array.isArray(given) ? undefined : FLAG(given, name)),
   durableFields: ANY,
+  droppedFields: ANY,
   start: FUNCTION,
   request: FUNCTION,
   receive: FUNCTION,

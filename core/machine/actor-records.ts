@@ -5,6 +5,9 @@
  * field, under `actor.field`; the wrapper lets a field be undefined. A start converts records of the other form in one atomic write.
  * A long list may have further records (`list-layout.ts`).
  *
+ * A start deletes only the fields in `droppedFields`. It refuses any other field that the actor does not list, because newer code
+ * may have stored it. The records of an actor that is missing or not durable stay as they are: a wrapper may own them.
+ *
  * Only contents decide what is written, and never the identity of objects. So a copy of a state, as in a recording, gives the same writes.
  */
 
@@ -15,6 +18,7 @@ import type { StorageChange, StoredRecord } from './machine.js';
 interface Durability {
   readonly durable?: boolean;
   readonly durableFields?: readonly string[];
+  readonly droppedFields?: readonly string[];
 }
 type Named = readonly (readonly [string, Durability & { readonly initial: unknown }])[];
 type Fields = Readonly<Record<string, unknown>>;
@@ -22,11 +26,15 @@ type Change = StorageChange<unknown>;
 
 /** @throws TypeError when `durableFields` does not fit an actor. */
 export function checkDurability(actors: Named): void {
-  for (const [name, { initial, durable, durableFields }] of actors) {
+  for (const [name, { initial, durable, durableFields, droppedFields = [] }] of actors) {
     const refuse = (problem: string): never => {
       throw new TypeError(`createMachine: the actor "${name}" ${problem}`);
     };
     if (Array.isArray(durable)) refuse('has a list in `durable`; write it as `durableFields`');
+    if (!Array.isArray(droppedFields as unknown) || droppedFields.some((field) => typeof field !== 'string'))
+      refuse('needs a list of names in `droppedFields`');
+    if (durableFields === undefined && droppedFields.length > 0)
+      refuse('has `droppedFields`, so it needs `durableFields`, which may be an empty list');
     if (durableFields === undefined) continue;
     if (!Array.isArray(durableFields as unknown)) refuse('needs a list of names in `durableFields`');
     if (durable === true) refuse('has both `durable` and `durableFields`; keep one');
@@ -35,6 +43,9 @@ export function checkDurability(actors: Named): void {
     for (const field of durableFields)
       if (!known.includes(field))
         refuse(`has "${field}" in \`durableFields\`, but its \`initial\` has only ${known.join(', ')}`);
+    for (const field of droppedFields)
+      if (durableFields.includes(field))
+        refuse(`has "${field}" in both \`durableFields\` and \`droppedFields\`; keep one`);
     for (const [other] of actors)
       if (other.startsWith(`${name}.`))
         refuse(`keeps its fields under "${name}.", so rename the actor "${other}"`);
@@ -85,7 +96,11 @@ export function writeChanges(
   return next;
 }
 
-/** The states with which actors start, and the changes that bring their records into the present form. */
+/**
+ * The states with which actors start, and the changes that bring their records into the present form.
+ *
+ * @throws Error if an actor would lose a stored field.
+ */
 export function restore(
   actors: Named,
   all: readonly StoredRecord<unknown>[],
@@ -98,11 +113,17 @@ export function restore(
   const { records: stored, places } = joinLists(all);
   const lists = new Map(places);
   const conversion: Change[] = [];
-  const states = actors.map(([name, { initial, durable, durableFields }]): readonly [string, unknown] => {
+  const states = actors.map(([name, actor]): readonly [string, unknown] => {
+    const { initial, durable, durableFields } = actor;
     if (durable !== true && durableFields === undefined) return [name, initial];
     const whole = stored.find(({ key }) => key === name);
-    if (durable === true && (whole !== undefined || !hasFields(initial)))
-      return [name, whole?.value ?? initial];
+    if (durable === true && whole !== undefined) return [name, whole.value ?? initial];
+    const parts = stored.filter(
+      (record) => isFieldOf(name, record) && actors.every(([other]) => !isOf(other, name, record.key)),
+    );
+    if (parts.length === 0 && whole === undefined) return [name, initial];
+    const fields = parts.map(({ key }) => key.slice(name.length + 1));
+    checkKnown(name, actor, hasFields(whole?.value) ? [...Object.keys(whole.value), ...fields] : fields);
     const state = { ...(initial as Fields) };
     if (hasFields(whole?.value)) {
       for (const field of durableFields ?? []) {
@@ -116,9 +137,6 @@ export function restore(
       );
     }
     if (whole !== undefined) conversion.push({ type: 'Drop', key: name });
-    const parts = stored.filter(
-      ({ key }) => key.startsWith(`${name}.`) && actors.every(([other]) => !isOf(other, name, key)),
-    );
     for (const { key, value } of parts) {
       const field = key.slice(name.length + 1);
       const isListed = durableFields?.includes(field) === true;
@@ -128,7 +146,6 @@ export function restore(
       for (const place of places.get(key) ?? []) conversion.push({ type: 'Drop', key: entryKey(key, place) });
       lists.delete(key);
     }
-    if (parts.length === 0 && whole === undefined) return [name, initial];
     if (durable === true) conversion.push({ type: 'Put', key: name, value: state });
     return [name, state];
   });
@@ -137,6 +154,31 @@ export function restore(
     lists: lists.size === 0 ? undefined : Object.fromEntries(lists),
     conversion,
   };
+}
+
+function checkKnown(
+  name: string,
+  { initial, durableFields, droppedFields = [] }: Named[number][1],
+  stored: readonly string[],
+): void {
+  // With `durable`, an object takes all stored fields.
+  if (durableFields === undefined && hasFields(initial)) return;
+  const unknown = stored.filter((field) => !durableFields?.includes(field) && !droppedFields.includes(field));
+  if (unknown.length === 0) return;
+  const list = `[${unknown.map((field) => JSON.stringify(field)).join(', ')}]`;
+  throw new Error(
+    `the actor "${name}" has stored the fields ${list}, which its \`durableFields\` do not list. ` +
+      `Start the code that has stored them, or add them to \`initial\` and \`durableFields\`. To delete their data, write \`droppedFields: ${list}\``,
+  );
+}
+
+/** A record of another form belongs to an actor such as `name.other`, which this code lacks. An encoding may leave out an undefined field. */
+function isFieldOf(name: string, { key, value }: StoredRecord<unknown>): boolean {
+  return (
+    key.startsWith(`${name}.`) &&
+    hasFields(value) &&
+    Object.keys(value).every((field) => key === `${name}.${field}`)
+  );
 }
 
 /** Whether the storage key belongs to the actor `other` and not to `name`. This matters for nested names such as `a` and `a.b`. */

@@ -26,6 +26,8 @@ export interface Actor<
   readonly durable?: boolean;
   /** Instead of `durable`: only these fields survive a crash. Each is written when it changes, under the key `actor.field`. A long list is written entry by entry, unless you wrap the machine. */
   readonly durableFields?: readonly (keyof State & string)[];
+  /** The former `durableFields`, whose stored values a start deletes. A node does not start if it has stored a field that neither list names. */
+  readonly droppedFields?: readonly string[];
   start?(state: Draft<State>, context: ContextOf<Message, Answer, Timer>): void;
   /** Handles a client's request; `context.reply(token, …)` answers, now or later. One actor of a machine has this function. */
   request?(

@@ -111,15 +111,65 @@ describe('durable fields', () => {
     ]);
   });
 
-  it('a start reads the listed fields, and deletes the record of any other', () => {
-    const { started, own } = boot(FIELDS, [{ key: 'raft.seen', value: { seen: [1] } }, ...RECORDS]);
+  const DROPPING = { ...FIELDS, droppedFields: ['seen', 'older'] };
+
+  it.each<[string, Partial<Raft>, StoredRecord<unknown>[]]>([
+    ['its own record', FIELDS, [{ key: 'raft.seen', value: { seen: [1] } }, ...RECORDS]],
+    ['the record of the whole actor', FIELDS, [{ key: 'raft', value: { term: 4, seen: [1] } }]],
+    [
+      'a record for each entry',
+      { ...FIELDS, droppedFields: ['older'] },
+      [
+        { key: 'raft.seen', value: { seen: [] } },
+        { key: 'raft.seen#entry-1000000000000000', value: { seen: [1] } },
+      ],
+    ],
+    [
+      'a state that is now a list',
+      { durable: true, initial: [] as never },
+      [{ key: 'raft.seen', value: { seen: [1] } }],
+    ],
+  ])('a start refuses a stored field that the code does not list, with %s', (_, actor, stored) => {
+    expect(() => boot(actor, stored)).toThrow(
+      /the actor "raft" has stored the fields \["seen"\].*write `droppedFields: \["seen"\]`/,
+    );
+  });
+
+  it.each<[string, Partial<Raft>, StoredRecord<unknown>[]]>([
+    [
+      'a missing actor',
+      FIELDS,
+      [
+        { key: 'audit', value: [1] },
+        { key: 'till.sales', value: { sales: 1 } },
+      ],
+    ],
+    ['a missing actor whose name has a dot', { durable: true }, [{ key: 'raft.audit', value: { n: 1 } }]],
+    ['an actor that is not durable', {}, RECORDS],
+  ])('a start keeps the records of %s', (_, actor, stored) => {
+    const { started, own } = boot(actor, stored);
+
+    expect(started.effects).toEqual([]);
+    expect(own()).toEqual(raft.initial);
+  });
+
+  it('a durable actor keeps a stored field that its code does not know', () => {
+    const { step } = boot({ durable: true }, [{ key: 'raft', value: { term: 4, newer: 1 } }]);
+
+    expect(step(0, (state) => (state.term += 1))).toMatchObject([
+      { changes: [put('raft', { term: 5, newer: 1 })] },
+    ]);
+  });
+
+  it('a start reads the listed fields, and deletes the record of a dropped one', () => {
+    const { started, own } = boot(DROPPING, [{ key: 'raft.seen', value: { seen: [1] } }, ...RECORDS]);
 
     expect(own()).toEqual({ term: 4, vote: undefined, seen: [] });
     expect(started.effects).toMatchObject([{ changes: [drop('raft.seen')] }]);
   });
 
   it('the record of a whole actor becomes records of fields', () => {
-    const { started, own } = boot(FIELDS, [{ key: 'raft', value: { term: 4, vote: 3, seen: [1] } }]);
+    const { started, own } = boot(DROPPING, [{ key: 'raft', value: { term: 4, vote: 3, seen: [1] } }]);
 
     expect(own()).toEqual({ term: 4, vote: 3, seen: [] });
     expect(started.effects).toMatchObject([
@@ -141,6 +191,9 @@ describe('durable fields', () => {
     [{ durable: ['term'] }, 'write it as `durableFields`'],
     [{ ...FIELDS, durable: true }, 'keep one'],
     [{ ...FIELDS, initial: [] }, 'must be a plain object'],
+    [{ ...FIELDS, droppedFields: 'seen' }, 'needs a list of names in `droppedFields`'],
+    [{ ...FIELDS, droppedFields: ['vote'] }, 'in both `durableFields` and `droppedFields`'],
+    [{ durable: true, droppedFields: ['seen'] }, 'so it needs `durableFields`'],
   ])('%j is refused', (more, problem) => {
     expect(() => boot(more as Partial<Raft>)).toThrow(problem);
   });

@@ -27,6 +27,57 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/log-promises.ts', 'Math.max(durableWrite, syncedWrite)', 'durableWrite'),
     ),
   ],
+  'test/core/machine/state-values/table.test.ts': [
+    bug(
+      'date-of-earlier-state-given-out',
+      'a handler changes the dates and bytes of the earlier state',
+      edit('core/data/draft-view.ts', 'if (!isLeaf(value) || value', 'if (true || value'),
+    ),
+    bug(
+      'changed-member-ignored',
+      'a change inside the key of a Map is lost',
+      edit('core/data/drafts.ts', 'checkMembers(view);', ''),
+    ),
+    bug(
+      'reply-lacks-changed-date',
+      'a reply has a date as it was before the step',
+      edit('core/data/draft-proxy.ts', 'storeLoansBelow(this.#view);', ''),
+    ),
+    bug(
+      'reply-changes-afterwards',
+      'a change of bytes goes into a reply that was given before it',
+      edit('core/data/drafts.ts', '? now : copyOf(now)', '? now : now'),
+    ),
+    bug(
+      'request-changed-in-place',
+      'a handler changes the request of its turn',
+      edit('core/machine/actor-machine.ts', 'copyOf(event.request)', 'event.request'),
+    ),
+  ],
+  'test/core/machine/protocol-actors.test.ts': [
+    bug(
+      'unknown-field-deleted',
+      'older code deletes a durable field that it does not list',
+      edit('core/machine/actor-records.ts', 'if (unknown.length === 0) return;', 'return;'),
+    ),
+    bug(
+      'missing-actor-taken-for-field',
+      'the record of a missing actor `a.b` is deleted as a field of `a`',
+      edit('core/machine/actor-records.ts', '(field) => key === `${name}.${field}`', '() => true'),
+    ),
+  ],
+  'test/core/entities/handle.test.ts': [
+    bug(
+      'migrated-state-shares-initial',
+      'a handler changes the parts of `initial` that migrate has taken',
+      edit('core/entities/handle.ts', 'return copyOf(migrated);', 'return migrated;'),
+    ),
+    bug(
+      'decoded-view-changed',
+      'a handler changes the bytes of an earlier record',
+      edit('core/entities/encoding.ts', '? value : copyOf(value)', '? value : value'),
+    ),
+  ],
   'test/sim/system/mistakes.test.ts': [
     bug(
       'undefined-kind-passes',
