@@ -21,7 +21,8 @@ import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
 import type { Execution } from '../messages/execution.js';
 import { advanceLog, leastMark, withMarkedWrite } from './ephemeral-marks.js';
 import { addedBy, refusedByShare } from './ephemeral-share.js';
-import { refusedByTokens, withTokensOf } from './ephemeral-tokens.js';
+import { raiseParameters } from './ephemeral-parameters.js';
+import { refusedByTokens, tokensToReserve, withTokensOf } from './ephemeral-tokens.js';
 import { refusedByFullNode } from './full-nodes.js';
 import { mayExtend } from './operation-kinds.js';
 import { newTimestamp } from './outbox.js';
@@ -30,6 +31,8 @@ import type { Turn } from './turn.js';
 import { ephemeralExpiriesFor, leasesAfter } from './expiry.js';
 import { EPHEMERAL_CHECK_MS, presentState, withSweepTime, type LeaderActor } from './leader-state.js';
 import { isRead } from '../operations/operation-table.js';
+import type { AcquireLockOperation } from '../operations/lock-command.js';
+import { reasonOfLockWait } from '../partition/locks.js';
 
 /** Older retry records are encoded. As objects, a full window of them would take 16 MB. */
 const WITH_PACKED_RETRIES: Separated = { ...NOTHING_SEPARATED, retryCodec: RETRY_CODEC };
@@ -40,14 +43,19 @@ export function executeEphemeral(turn: Turn, own: LeaderActor, execution: Execut
   const tooLate = answerToOldMark(turn, own, execution);
   if (tooLate !== undefined) return tooLate;
   const isAcquisition = operation.type === 'AcquireLock';
-  if (isAcquisition) beginTokens(turn, own);
+  const noToken = isAcquisition ? prepareGrant(turn, own, operation) : undefined;
+  if (operation.type === 'ExtendLock')
+    raiseParameters(turn, own, { longestLeaseMs: operation.expiresMs, reservedTokens: 0 });
   const state = presentState(own);
-  const refusal =
-    refusedByFullNode(turn, operation) ??
-    refusedByShare(turn, operation) ??
-    (isAcquisition ? refusedByTokens(state.ephemeral.state, operation) : undefined);
+  const refusal = refusedByFullNode(turn, operation) ?? refusedByShare(turn, operation) ?? noToken;
   if (refusal !== undefined && findRetry(state.ephemeral.state.retries, requestId, RETRY_CODEC) === undefined)
     return refusal;
+  const wait = isAcquisition ? reasonOfLockWait(own.group.partition) : undefined;
+  if (isAcquisition && wait !== undefined) {
+    // With `givesUp` the answer is "busy", and a late copy of the request finds its record.
+    const asked = { operation: { ...operation, givesUp: true as const } };
+    return { ...changeEphemeral(turn, own, requestId, asked, isMarked), reason: wait };
+  }
   const lapsed = ephemeralExpiriesFor(turn, state, operation);
   if (lapsed === undefined && isRead(operation) && !isAhead(state.ephemeral.state, operation)) {
     return answerRead(state.ephemeral.state, operation);
@@ -71,10 +79,15 @@ function answerToOldMark(turn: Turn, own: LeaderActor, execution: Execution): An
   return tooOld(operation, retryWindow);
 }
 
-function beginTokens(turn: Turn, own: LeaderActor): void {
+/** Provides the token and the parameters for a grant. Returns the refusal if there is no token yet. */
+function prepareGrant(turn: Turn, own: LeaderActor, operation: AcquireLockOperation): Answer | undefined {
   const known = presentState(own);
-  const state = withTokensOf(known.ephemeral.state, known.term, own.group.partition, turn.now.wall);
+  const { partition: replicated } = own.group;
+  const state = withTokensOf(known.ephemeral.state, known.term, replicated, turn.now.wall);
   if (state !== known.ephemeral.state) own.state = { ...known, ephemeral: { ...known.ephemeral, state } };
+  const grant = { operation, ephemeral: state, replicated, term: known.term };
+  raiseParameters(turn, own, { longestLeaseMs: operation.expiresMs, reservedTokens: tokensToReserve(grant) });
+  return refusedByTokens(grant);
 }
 
 /**

@@ -44,6 +44,16 @@ export interface LeaderState {
   readonly locks: LockTables | undefined;
   /** When a waiter may have to be served or removed (`waiters.ts`); undefined while none waits. */
   readonly waitersAt: MonotonicMs | undefined;
+  /** @internal */
+  readonly proposed?: ProposedParameters;
+}
+
+/** The parameters that the leader last proposed for ephemeral locks (`ephemeral-parameters.ts`). @internal */
+export interface ProposedParameters {
+  readonly longestLeaseMs: number;
+  readonly reservedTokens: number;
+  /** They are not proposed again before this time. */
+  readonly until: MonotonicMs;
 }
 
 /** A position in the search through all keys, locks and holds. */

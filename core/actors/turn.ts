@@ -78,6 +78,8 @@ export interface Shared {
   readonly reluctant: boolean;
   readonly upgrade: Upgrade | undefined;
   readonly retention?: RetentionPolicies;
+  /** When a restored or recovered cluster first ran. @internal */
+  readonly startedMs?: number;
   /** @internal */
   readonly fullNodes?: readonly FullNode[];
   /** Whether the cluster has a partition map. */
@@ -200,6 +202,8 @@ export interface MembershipView {
   /** Absent in a cluster that began at the current version. */
   readonly upgrade?: Upgrade;
   readonly retention?: RetentionPolicies;
+  /** When a restored or recovered cluster first ran. @internal */
+  readonly startedMs?: number;
   /** @internal */
   readonly isDatabaseDamaged?: boolean;
   /** @internal */

@@ -8,17 +8,16 @@ import { isLater, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.j
 import { groupId, revision, type GroupId } from '../machine/units.js';
 import type { KeyEntry, KeyVersion } from '../operations/entries.js';
 import { longestOf } from '../partition/locks.js';
-import { waitCovering } from './lock-wait.js';
 import { hasRemovedAfter } from '../partition/dead/removed.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import type { LockEntry } from '../partition/lock-entry.js';
 import { isPlaceholder, revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';
-import { CLUSTER_VERSIONS, versionInUse } from '../versions/cluster-version.js';
+import { CLUSTER_VERSIONS, hasFeature, versionInUse } from '../versions/cluster-version.js';
 import type { KeyChange } from '../watches/change.js';
 import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/stored-maps.js';
 import { forEachArchived, openArchiveReader, type ArchiveReader } from './archive-reader.js';
-import { endOfMillisecond, type Images } from './cut.js';
+import { endOfMillisecond, partitionOf, type Images } from './cut.js';
 import { forEachHashedKey } from './hashed-keys.js';
 import { bytesOf, entryOf, nextEntry, openCursor, openImage, type Image } from './image.js';
 import { spacesByHome, splitSpacesOf } from './layout.js';
@@ -65,11 +64,13 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const writer = startParts(plan.id, partBytes, plan.isPacked);
   const { layout, removed } = images;
   const policyVersions = policyVersionsOf(images);
-  const lockWaitMs = yield* lockWaitOf(images);
+  const heldLeaseMs = yield* longestHeldLease(images);
+  const longestLeaseMs = longestLeaseOf(images);
   const ofCluster = {
     ...(removed && { removed }),
     ...(policyVersions.length > 0 && { policyVersions }),
-    ...(lockWaitMs > 0 && { lockWaitMs }),
+    ...(heldLeaseMs > 0 && { heldLeaseMs }),
+    ...(longestLeaseMs > 0 && { longestLeaseMs }),
   };
   const spaces = spacesByHome(layout);
   const counts = { keys: 0 };
@@ -212,16 +213,30 @@ function* captureLocks({ after, since, writer }: Capture): Task<void> {
   }
 }
 
-function* lockWaitOf({ layout, after }: Images): Task<number> {
-  let waitMs = 0;
+/** 0 for none. A node may apply the first parameters before it uses cluster version 10 itself. */
+function longestLeaseOf({ layout, after }: Images): number {
+  if (!hasFeature(after.membership, 'partitionParameters')) return 0;
+  let longestMs = 0;
+  for (let number = 1; number <= layout.partitions; number += 1)
+    longestMs = Math.max(longestMs, partitionOf(after, groupId(number)).parameters?.longestLeaseMs ?? 0);
+  return longestMs;
+}
+
+/** Release 0.8.0 waits for this lease without asking the operator. A longer lease blocks only its own lock there. */
+const MAX_HELD_LEASE_MS = 600_000;
+
+/** It covers the leases from before cluster version 10. */
+function* longestHeldLease({ layout, after }: Images): Task<number> {
+  let longestMs = 0;
   for (let number = 1; number <= layout.partitions; number += 1) {
     const locks = openCursor(openImage('after', after, groupId(number)), STORED_LOCKS, '');
     for (let seen = 1; yield* nextEntry(locks); seen += 1) {
-      waitMs = waitCovering(waitMs, longestOf(locks.value as LockEntry));
+      const leaseMs = longestOf(locks.value as LockEntry);
+      if (leaseMs <= MAX_HELD_LEASE_MS) longestMs = Math.max(longestMs, leaseMs);
       if (seen % LOCKS_BETWEEN_PAUSES === 0) yield PAUSE;
     }
   }
-  return waitMs;
+  return longestMs;
 }
 
 /** Captures all sequences, even in an incremental backup, because a deleted sequence leaves no trace. */

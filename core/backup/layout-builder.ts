@@ -15,6 +15,7 @@ import { rangeOfKey, rangesByPartition, spacesByHome, type Layout, type PlacedRa
 import { endPartition, startPartition, type PartitionBuilder, type Unwritten } from './partition-builder.js';
 import { withPolicies } from './policy-history.js';
 import type { Task } from './task.js';
+import { awaitingStart, type FirstStart } from './first-start.js';
 
 export interface LayoutBuilder {
   readonly layout: Layout;
@@ -24,8 +25,8 @@ export interface LayoutBuilder {
   readonly homes: ReturnType<typeof spacesByHome>;
   readonly unwritten: Unwritten;
   /** The removal floors (the highest revision and fencing token of removed entries) with which every new partition starts. */
-  readonly removed: Removed | undefined;
-  readonly lockWaitMs: number;
+  readonly removed: Removed;
+  readonly start: FirstStart;
 }
 
 /**
@@ -43,8 +44,8 @@ export function startLayout(
   layout: Layout,
   at: Timestamp,
   voters: readonly NodeId[],
-  removed?: Removed,
-  lockWaitMs: number = 0,
+  removed: Removed,
+  start: FirstStart,
 ): LayoutBuilder {
   const unwritten = { changes: [], bytes: 0 };
   return {
@@ -55,7 +56,7 @@ export function startLayout(
     homes: spacesByHome(layout),
     unwritten,
     removed,
-    lockWaitMs,
+    start,
   };
 }
 
@@ -98,7 +99,7 @@ function* advanceTo(
 }
 
 function end(
-  { layout, owned, voters, removed, lockWaitMs }: LayoutBuilder,
+  { layout, owned, voters, removed, start }: LayoutBuilder,
   builder: PartitionBuilder,
 ): Task<void> {
   const { group } = builder;
@@ -108,11 +109,11 @@ function end(
     foundingOwnership(group <= layout.partitions, owned.get(group) ?? []),
     removed,
     // Only the hashed partitions have locks.
-    group <= layout.partitions ? lockWaitMs : 0,
+    group <= layout.partitions ? start : { ...start, lockWaitMs: 0 },
   );
 }
 
-/** The meta partition begins empty unless a key space is registered, or there are policies. */
+/** The meta partition has no keys unless a key space is registered, or there are policies. */
 export function* writeMeta(
   { layout, at, voters }: LayoutBuilder,
   policies: readonly RetentionPolicy[],
@@ -121,5 +122,6 @@ export function* writeMeta(
     layout,
     voters,
   });
-  for (const { changes } of snapshotChanges(META_GROUP, meta, voters)) yield { type: 'Write', changes };
+  for (const { changes } of snapshotChanges(META_GROUP, awaitingStart(meta), voters))
+    yield { type: 'Write', changes };
 }

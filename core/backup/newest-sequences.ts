@@ -1,4 +1,7 @@
-/** A restore goes back in time, but a sequence must not. Later backups give the highest value that each has reached since. */
+/**
+ * A restore goes back in time, but a sequence must not. Later backups give the highest value that each has reached since, and the
+ * longest lease of a lock.
+ */
 
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { clusterOf, manifestsIn, type Catalog } from './catalog.js';
@@ -28,10 +31,20 @@ export function laterBackups(
 
 export type LaterSequences = Map<string, SequenceEntry>;
 
-/** Adds the sequences of a backup that existed at the time. @throws BackupError */
-export function* readSequences(manifest: Manifest, timeMs: number, into: LaterSequences): Task<void> {
+/** What the backups after the time of a restore know. */
+export interface Later {
+  readonly sequences: LaterSequences;
+  /** 0 for none. */
+  longestLeaseMs: number;
+}
+
+/** Adds the longest lease of a backup, and its sequences that existed at the time. @throws BackupError */
+export function* readLaterBackup(manifest: Manifest, timeMs: number, later: Later): Task<void> {
+  const { sequences: into } = later;
   const reader = startReading(manifest);
   for (yield* readRecord(reader); reader.record !== undefined; yield* readRecord(reader)) {
+    if (reader.record.type === 'Partition')
+      later.longestLeaseMs = Math.max(later.longestLeaseMs, reader.record.longestLeaseMs ?? 0);
     if (reader.record.type !== 'Sequence') continue;
     const { entry } = reader.record;
     if (entry.record.createdAt.wall > timeMs) continue;

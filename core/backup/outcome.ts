@@ -16,7 +16,9 @@ export type BackupOutcome =
   | 'PartitionCaptureFailed'
   | 'CutUnverified'
   /** Our own. Only `wavetank restore` gives it. */
-  | 'SeveralClusters';
+  | 'SeveralClusters'
+  /** Our own. The operator must say how long the restored cluster grants no lock. */
+  | 'NeedsLockWait';
 
 /** The message gives the cause and the remedy. */
 export class BackupError extends Error {

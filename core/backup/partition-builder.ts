@@ -37,6 +37,7 @@ import { snapshotChanges } from './founding.js';
 import { withLockWait } from './lock-wait.js';
 import type { LockRecord } from './records.js';
 import type { Task } from './task.js';
+import { awaitingFloors, type FirstStart } from './first-start.js';
 
 /** Fixed values, not settings: replicas that are restored on different computers must be equal. */
 const SEPARATION = { separateFrom: 512, hotRevisions: 1, encodeVersions };
@@ -162,8 +163,8 @@ export function* endPartition(
   builder: PartitionBuilder,
   voters: readonly NodeId[],
   ownership: Ownership | undefined,
-  removed?: Removed,
-  lockWaitMs: number = 0,
+  removed: Removed,
+  start: FirstStart,
 ): Task<void> {
   const { group, at, locks, sequences, written, saved, unwritten } = builder;
   const runs = [...builder.past].sort(([a], [b]) => a - b).map(([, run]) => run);
@@ -182,10 +183,14 @@ export function* endPartition(
     ...(written.past === 0 ? {} : { past: { pages: mapOf(runs), written: written.past } }),
     ...(written.leaves === 0 ? {} : { paged: { written: written.leaves, saved } }),
     ...(ownership === undefined ? {} : { ownership }),
-    ...(removed === undefined ? {} : { removed }),
+    removed,
   };
   unwritten.bytes = 0;
-  for (const { changes } of snapshotChanges(group, withLockWait(state, lockWaitMs), voters))
+  for (const { changes } of snapshotChanges(
+    group,
+    withLockWait(awaitingFloors(state, start), start.lockWaitMs),
+    voters,
+  ))
     yield { type: 'Write', changes: [...unwritten.changes.splice(0), ...changes] };
 }
 

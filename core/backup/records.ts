@@ -38,8 +38,10 @@ export interface PartitionRecord {
    * was ever set.
    */
   readonly policyVersions?: readonly PolicyVersion[];
-  /** Only in the first record: how long a restored cluster must wait before it grants locks (`lock-wait.ts`). */
-  readonly lockWaitMs?: number;
+  /** Only in the first record, from format 9 on: the longest lease of a lock that is held. None above 10 minutes counts. */
+  readonly heldLeaseMs?: number;
+  /** Only in the first record, from format 10 on: the longest lease that any lock was ever asked for (`lock-wait.ts`). */
+  readonly longestLeaseMs?: number;
 }
 
 /** All retention policies as of one revision of their key. */
@@ -101,7 +103,8 @@ const RECORD = oneOf<BackupRecord>({
       number: unsigned(1, positive),
       removed: optionalPart(2, REMOVED),
       policyVersions: optional(repeated(3, POLICY_VERSION)),
-      lockWaitMs: optional(unsigned(4)),
+      heldLeaseMs: optional(unsigned(4)),
+      longestLeaseMs: optional(unsigned(5)),
     }),
   ],
   Key: [

@@ -20,7 +20,7 @@ import { leafOf, type Chain } from './catalog.js';
 import { endOfMillisecond } from './cut.js';
 import { builderOf, endHashed, startHashed, startLayout, writeMeta } from './layout-builder.js';
 import { newLayout } from './layout.js';
-import { leastRevisionAbove } from './least-revision.js';
+import { lockWaitFor, type KnownLeases } from './lock-wait.js';
 import { furthest, type LaterSequences } from './newest-sequences.js';
 import { BackupError } from './outcome.js';
 import { addLock, addSequence, addVersion, endKey, type PartitionBuilder } from './partition-builder.js';
@@ -28,7 +28,7 @@ import { placeOf, readRecord, startReading, type PartReader } from './parts.js';
 import { policiesAt, type RestoredPolicies } from './policy-history.js';
 import type { KeyRecord, PolicyVersion } from './records.js';
 import { sequenceAt } from './sequence-at.js';
-import { skipValues } from './sequence-skip.js';
+import { skipTime, skipValues } from '../partition/sequence-skip.js';
 import type { Task } from './task.js';
 
 export interface RestorePlan {
@@ -36,12 +36,12 @@ export interface RestorePlan {
   /** The time to restore to. Commits up to the end of this millisecond are included. */
   readonly timeMs: number;
   readonly voters: readonly NodeId[];
-  /** Added to the fencing token of every lock: the old cluster may have given more tokens after the backup. */
-  readonly fencingGap: number;
-  /** How many values each sequence skips; absent for none. */
+  /** Added to the fencing token of every lock, besides the jump at the first start (`partition/start-floors.ts`). */
+  readonly fencingGap?: number | undefined;
+  /** How many values each sequence skips at once; absent for none. */
   readonly skip?: number;
-  /** The lowest revision of later writes (`least-revision.ts`); absent to let revisions continue. */
-  readonly leastRevision?: number;
+  /** Sequences also skip values for their age, at the first start (`partition/sequence-skip.ts`). */
+  readonly skipsByTime?: boolean;
   /** How long no lock is granted; absent for the longest lease in the backups (`lock-wait.ts`). */
   readonly lockWaitMs?: number | undefined;
   /**
@@ -50,13 +50,13 @@ export interface RestorePlan {
    */
   readonly unknownKeys?: UnknownKeys | undefined;
   readonly laterSequences?: LaterSequences | undefined;
+  /** The longest lease that later backups know. */
+  readonly laterLeaseMs?: number | undefined;
 }
 
 export type UnknownKeys = 'older' | 'newer';
 
 export const MAX_LISTED_KEYS = 100_000;
-
-export const DEFAULT_FENCING_GAP = 1_000_000_000;
 
 export interface RestoreCounts {
   /** The number of existing keys, and the number of versions of all keys. */
@@ -93,6 +93,8 @@ interface Merge {
   readonly counts: RestoreCounts;
   /** For each backup in the chain: its removal floors (what the cluster remembered of the dead entries that it had removed). */
   readonly removed: (Removed | undefined)[];
+  /** The longest leases that the backups of the chain know. */
+  readonly leases: { longestMs: number; heldMs: number };
 }
 
 /** @throws BackupError if the time is outside the period that the chain covers. */
@@ -122,7 +124,7 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts & RestoredP
       locks: 0,
       sequences: 0,
       heldLocks: 0,
-      lockWaitMs: plan.lockWaitMs ?? 0,
+      lockWaitMs: 0,
       exhaustedSequences: [],
       ranges: 0,
       splits: 0,
@@ -132,19 +134,27 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts & RestoredP
       lackingPrefixes: [],
     },
     removed: [],
+    leases: { longestMs: plan.laterLeaseMs ?? 0, heldMs: 0 },
   };
   const policyVersions: PolicyVersion[] = [];
   for (const [link, reader] of merge.readers.entries()) {
     yield* readRecord(reader);
     const first = reader.record?.type === 'Partition' ? reader.record : undefined;
     merge.removed.push(first?.removed);
-    merge.counts.lockWaitMs = plan.lockWaitMs ?? Math.max(merge.counts.lockWaitMs, first?.lockWaitMs ?? 0);
+    merge.leases.longestMs = Math.max(merge.leases.longestMs, first?.longestLeaseMs ?? 0);
+    merge.leases.heldMs = Math.max(merge.leases.heldMs, first?.heldLeaseMs ?? 0);
     if (link <= merge.covering) policyVersions.push(...(first?.policyVersions ?? []));
   }
   const layout = newLayout(chain[0].partitions, chain[merge.covering]?.keySpaces ?? []);
   merge.counts.ranges = [...layout.spaces.values()].flat().length;
   merge.counts.splits = merge.counts.ranges - layout.spaces.size;
-  const cluster = startLayout(layout, merge.at, voters, floorsOf(merge), merge.counts.lockWaitMs);
+  const hasLocks = merge.removed.some((floors) => (floors?.firstToken ?? 0) > 0);
+  merge.counts.lockWaitMs = lockWaitOf(plan, { ...merge.leases, hasLocks });
+  const cluster = startLayout(layout, merge.at, voters, floorsOf(merge), {
+    lockWaitMs: merge.counts.lockWaitMs,
+    longestLeaseMs: Math.max(merge.leases.longestMs, plan.lockWaitMs ?? 0),
+    skipsByTime: plan.skipsByTime === true,
+  });
   for (let group = 1; group <= chain[0].partitions; group += 1) {
     const hashed = startHashed(cluster, groupId(group));
     // Each reader is at this partition's `Partition` record; skip it.
@@ -160,6 +170,13 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts & RestoredP
   const retention = policiesAt(policyVersions, timeMs);
   yield* writeMeta(cluster, retention.policies);
   return { ...merge.counts, ...retention };
+}
+
+/** @throws BackupError if the operator must give the wait. */
+function lockWaitOf(plan: RestorePlan, leases: KnownLeases): number {
+  const wait = lockWaitFor(leases, plan.lockWaitMs);
+  if (wait.type === 'Undecided') throw new BackupError('NeedsLockWait', wait.reason);
+  return wait.waitMs;
 }
 
 /**
@@ -180,16 +197,12 @@ function floorsOf(merge: Merge): Removed {
       merge,
       `which keys there were${underPrefixes(counts.lackingPrefixes)} at that time is not known: keys that died until ${until.wall} ms were removed (removeDeadEntriesAfterMs)`,
     );
-  const firstToken = highest.firstToken + plan.fencingGap;
+  const firstToken = highest.firstToken + (plan.fencingGap ?? 0);
   const byPrefix = covered.byPrefix?.map((row) => (later.includes(row) ? { ...row, until: at } : row));
   return {
     ...highest,
     firstToken,
     until: counts.mayLackKeys ? at : until,
-    needsLeastToken: true,
-    ...(plan.leastRevision !== undefined && {
-      leastRevision: leastRevisionAbove(highest, plan.leastRevision),
-    }),
     ...(byPrefix && { byPrefix }),
   };
 }
@@ -364,11 +377,13 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
       // A later backup may no longer have the lock, because it was granted again and then removed. Its token is then below that
       // backup's `firstToken`.
       const floor = merge.removed.slice(link + 1).reduce(mergeRemoved, undefined)?.firstToken ?? 0;
-      const fencingToken = Math.max(record.fencingToken, floor - 1) + plan.fencingGap;
+      const fencingToken = Math.max(record.fencingToken, floor - 1) + (plan.fencingGap ?? 0);
       const isHeld = record.expiresMs !== undefined && link === plan.chain.length - 1;
       yield* addLock(builder, { ...(isHeld ? record : { type: 'Lock', name: record.name }), fencingToken });
       counts.heldLocks += isHeld ? 1 : 0;
       counts.locks += 1;
+      // Only this record shows that a backup without a longest lease has locks.
+      if (counts.locks === 1) lockWaitOf(plan, { ...merge.leases, hasLocks: true });
     }
     yield* readRecord(reader);
   }
@@ -378,10 +393,11 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
     : sequences.get(covering);
   if (entry === undefined) return;
   const known = furthest(entry, plan.laterSequences);
-  const { skip = 0 } = plan;
-  const room = roomIn(known.record);
-  if (room > 0 && room <= skip && counts.exhaustedSequences.length < MAX_LISTED_KEYS)
+  const skipped = skipValues(known, plan.skip ?? 0);
+  const atStart = plan.skipsByTime === true ? skipTime(skipped, plan.timeMs) : skipped;
+  const isExhausted = roomIn(known.record) > 0 && roomIn(atStart.record) === 0;
+  if (isExhausted && counts.exhaustedSequences.length < MAX_LISTED_KEYS)
     counts.exhaustedSequences.push(known.record.name);
-  yield* addSequence(builder, skip === 0 ? known : skipValues(known, skip));
+  yield* addSequence(builder, skipped);
   counts.sequences += 1;
 }

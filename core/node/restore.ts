@@ -242,5 +242,11 @@ function restoreMembership(
   const restored = { ...emptyMembership(book, isReluctant(false, book, node)), roster, maintenanceAt };
   const upgrade = recoverUpgrade(options, stored);
   const retention = policiesIn(partition);
-  return { ...restored, ...(upgrade && { upgrade }), ...(retention && { retention }) };
+  const startedMs = partition.parameters?.startedMs;
+  return {
+    ...restored,
+    ...(upgrade && { upgrade }),
+    ...(retention && { retention }),
+    ...(startedMs !== undefined && { startedMs }),
+  };
 }

@@ -155,6 +155,21 @@ export interface Command {
   readonly versionsPerBlock?: number;
   /** The keys that `lapsed` ends are changes for watches. Every replica then has the same changes, whenever it was upgraded. */
   readonly tellsExpiries?: true;
+  /** The parameters that change from this command on (`partition/parameters.ts`). */
+  readonly parameters?: ParameterChange;
+}
+
+/** Values that a leader writes into the log, so that all replicas and every replay use the same ones. @opaque */
+export interface ParameterChange {
+  /** The settings of these names. */
+  readonly retryWindow?: number;
+  readonly hotRevisions?: number;
+  /** The longest lease that a request for a lock has ever had, persistent or ephemeral. It only rises. */
+  readonly longestLeaseMs?: number;
+  /** The tokens that leaders have reserved for ephemeral locks, beyond those of their terms (`actors/ephemeral-tokens.ts`). It only rises. */
+  readonly reservedTokens?: number;
+  /** The wall time at which a restored or recovered cluster first ran. It is the same in all partitions, and is set once. */
+  readonly startedMs?: number;
 }
 
 /** A write of one row of an entity: a key next to its record, such as a workflow step or an outbox item (`keys/row-keys.ts`). */

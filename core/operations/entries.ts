@@ -116,7 +116,7 @@ export interface Removed {
   readonly byPrefix?: readonly RemovalTime[];
   /** After a restore or a recovery: the lowest fencing token that a lock may get. */
   readonly leastToken?: number;
-  /** Set by a restore or a recovery: the next grant of a lock derives `leastToken` from its timestamp (`withLeastToken`). */
+  /** Set by a restore or a recovery, until the floors are derived from the time (`partition/start-floors.ts`). */
   readonly needsLeastToken?: true;
   /** After a restore or a recovery: the lowest revision that a write may give to any key. It is the same in all partitions. */
   readonly leastRevision?: number;

@@ -26,8 +26,11 @@ export type Upkeep =
   /** Removes archived revisions. `key` is the key of the first history page. */
   | { readonly type: 'Trim'; readonly trim: Trim; readonly key: string }
   | { readonly type: 'Reclaim'; readonly reclaim: Reclaim }
-  /** Changes nothing. A new checkpoint needs a log entry after the previous checkpoint, and so does a fresh mark for ephemeral writes. */
-  | { readonly type: 'Checkpoint' };
+  /**
+   * Changes nothing but the parameters that it names. A new checkpoint needs a log entry after the previous checkpoint, and so does a
+   * fresh mark for ephemeral writes.
+   */
+  | { readonly type: 'Checkpoint'; readonly parameters?: Command['parameters'] };
 
 type Optional =
   | 'lapsed'
@@ -39,7 +42,8 @@ type Optional =
   | 'isUndated'
   | 'startsLeases'
   | 'versionsPerBlock'
-  | 'tellsExpiries';
+  | 'tellsExpiries'
+  | 'parameters';
 
 export type Header = Pick<Command, 'requestId' | 'basis' | 'stampedAt'> & {
   readonly [Field in Optional]?: Command[Field] | undefined;

@@ -49,7 +49,7 @@ export function storedUpkeep(upkeep: Upkeep): Omit<Command, 'requestId' | 'basis
     case 'Reclaim':
       return { operation: FLOOR, reclaim: upkeep.reclaim };
     case 'Checkpoint':
-      return { operation: FLOOR };
+      return { operation: FLOOR, ...(upkeep.parameters && { parameters: upkeep.parameters }) };
   }
 }
 
@@ -76,6 +76,7 @@ export function entryOf(command: StoredCommand): LogEntry {
     startsLeases: command.startsLeases,
     versionsPerBlock: command.versionsPerBlock,
     tellsExpiries: command.tellsExpiries,
+    parameters: command.parameters,
     storedAs: operation,
     operations: work.type === 'Batch' ? work.operations : [command],
     joinedIn: work.type === 'Batch' ? work.group : undefined,

@@ -14,6 +14,7 @@ import type { Ownership } from './ranges/ownership.js';
 import type { RetryCodec } from './retry-blocks.js';
 import type { SequenceEntry } from './sequence-entry.js';
 import type { Transactions } from './transactions/write-intents.js';
+import type { PartitionParameters } from './parameters.js';
 
 /** @opaque */
 export interface Contents {
@@ -48,6 +49,8 @@ export interface Contents {
   readonly removed?: Removed;
   /** The replicated clock by which leases are measured (`lease-clock.ts`). Absent until a log entry first advances it. */
   readonly clock?: LeaseClock;
+  /** The values that the log has set for the partition (`parameters.ts`). Absent before cluster version 10. */
+  readonly parameters?: PartitionParameters;
 }
 
 export interface Paged {
@@ -120,7 +123,7 @@ export function endOfLease(stampedAt: Timestamp, expiresMs: number): Timestamp {
  */
 export function withRetention<T extends object>(
   made: T & OptionalContents,
-  { retention, past, blocks, hasOwnBlocks, paged, ownership, removed, clock }: Contents,
+  { retention, past, blocks, hasOwnBlocks, paged, ownership, removed, clock, parameters }: Contents,
 ): T {
   if (retention !== undefined) made.retention = retention;
   if (past !== undefined) made.past = past;
@@ -130,6 +133,7 @@ export function withRetention<T extends object>(
   if (ownership !== undefined) made.ownership = ownership;
   if (removed !== undefined) made.removed = removed;
   if (clock !== undefined) made.clock = clock;
+  if (parameters !== undefined) made.parameters = parameters;
   return made;
 }
 
@@ -156,4 +160,5 @@ interface OptionalContents {
   ownership?: Ownership;
   removed?: Removed;
   clock?: LeaseClock;
+  parameters?: PartitionParameters;
 }

@@ -73,11 +73,8 @@ function acquire(
   operation: AcquireLockOperation,
 ): Change {
   const { resource, owner, expiresMs, claim, waitedMs = 0 } = operation;
-  if (contents.clock?.locksFromMs !== undefined) {
-    const leftMs = contents.clock.locksFromMs - contents.clock.nowMs;
-    const reason = `a holder from before the restore or recovery may still have it: no lock is granted for ${leftMs} ms`;
-    return { contents, outcome: nothing(LockCode.busy), reason };
-  }
+  const reason = reasonOfLockWait(contents);
+  if (reason !== undefined) return { contents, outcome: nothing(LockCode.busy), reason };
   const current = mapGet(contents.locks, resource);
   if (isHeld(current) && isRestored(current))
     return { contents, outcome: nothing(LockCode.busy), reason: RESTORED };
@@ -111,12 +108,18 @@ function acquire(
   return { contents: withLock(floored, resource, entry), outcome };
 }
 
+/** Why the partition grants no lock yet (`backup/lock-wait.ts`); undefined if it does. */
+export function reasonOfLockWait({ clock }: Contents): string | undefined {
+  if (clock?.locksFromMs === undefined) return undefined;
+  const leftMs = clock.locksFromMs - clock.nowMs;
+  return `a holder from before the restore or recovery may still have it: no lock is granted for ${leftMs} ms`;
+}
+
 /** What a request would find now. `own`: its owner holds the lock, and the request has no need to wait for that. */
 export function lockStateFor(
   contents: Contents,
   { resource, owner, claim }: AcquireLockOperation,
 ): 'free' | 'own' | 'busy' {
-  if (contents.clock?.locksFromMs !== undefined) return 'busy';
   const current = mapGet(contents.locks, resource);
   if (!isHeld(current)) return 'free';
   return valuesEqual(current.owner, owner) && (claim === undefined || hasClaims(current)) ? 'own' : 'busy';

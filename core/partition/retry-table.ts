@@ -183,6 +183,12 @@ export function entriesKept({ count, forgotten }: RetryTable, index: LogIndex, w
   return count === undefined || forgotten === 0 ? window : Math.min(window, index - forgotten);
 }
 
+/** The table for a window that may have grown. It lacks the records of the older entries, so `entriesKept` must not trust the window. */
+export function withChangedWindow(table: RetryTable): RetryTable {
+  const isExact = table.count !== undefined || table.forgotten === 0;
+  return isExact ? table : { ...table, count: { extra: 0, marks: [] } };
+}
+
 /** The table at log index `applied`, without the records that have left the window. */
 export function forgetOldRequests(table: RetryTable, applied: LogIndex, window: number): RetryTable {
   const forgotten = indexBefore(table.count, applied, window);

@@ -7,6 +7,8 @@ export interface SequenceEntry {
   readonly record: SequenceRecord;
   /** Recent allocations with their idempotency keys, oldest first. From cluster version 9 on, new ones are rows (`allocation-rows.ts`). */
   readonly keyed: readonly KeyedAllocation[];
+  /** The wall time up to which restores have skipped values (`sequence-skip.ts`); absent for the time of the creation. */
+  readonly skippedUntilMs?: number;
 }
 
 export interface KeyedAllocation {

@@ -8,7 +8,7 @@
  */
 
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
-import { mapDelete, mapGet, mapSet } from '../collections/ordered-map.js';
+import { mapDelete, mapSet } from '../collections/ordered-map.js';
 import type { LogIndex } from '../machine/units.js';
 import type { SequenceTake } from '../operations/command.js';
 import type { HandledFields } from '../operations/handled-fields.js';
@@ -36,6 +36,7 @@ import {
   type UpdateSequenceOperation,
 } from '../operations/sequence-command.js';
 import type { KeyedAllocation, SequenceEntry } from './sequence-entry.js';
+import { sequenceIn } from './sequence-skip.js';
 
 export function writeSequence(
   contents: Contents,
@@ -43,7 +44,7 @@ export function writeSequence(
   command: Stamped,
   operation: SequenceWrite,
 ): Change {
-  const current = mapGet(contents.sequences, operation.name);
+  const current = sequenceIn(contents, operation.name);
   if (operation.type === 'CreateSequence') {
     if (current !== undefined) {
       return { contents, outcome: outcomeOf(SequenceCode.alreadyExists, current.record) };
@@ -68,8 +69,8 @@ export function writeSequence(
   }
 }
 
-export function readSequence({ sequences }: Contents, { name }: GetSequenceOperation): Answer {
-  const current = mapGet(sequences, name);
+export function readSequence(contents: Contents, { name }: GetSequenceOperation): Answer {
+  const current = sequenceIn(contents, name);
   if (current === undefined) return { outcome: outcomeOf(SequenceCode.notFound) };
   return { outcome: outcomeOf(SequenceCode.success, current.record) };
 }
@@ -89,7 +90,10 @@ function create(contents: Contents, command: Stamped, operation: CreateSequenceO
     createdAt,
     updatedAt: createdAt,
   };
-  return withEntry(contents, { record, keyed: [] }, createdAt, outcomeOf(SequenceCode.success, record));
+  // The leader's clock may be behind the start of a restored cluster, and a new sequence skips nothing.
+  const { startedMs = 0 } = contents.parameters ?? {};
+  const entry = { record, keyed: [], ...(startedMs > createdAt.wall && { skippedUntilMs: startedMs }) };
+  return withEntry(contents, entry, createdAt, outcomeOf(SequenceCode.success, record));
 }
 
 /** Changes the settings or the current value of a sequence. Keeps the allocations that are remembered by idempotency key. */
@@ -97,8 +101,9 @@ function update(
   contents: Contents,
   command: Stamped,
   operation: UpdateSequenceOperation,
-  { record, keyed }: SequenceEntry,
+  current: SequenceEntry,
 ): Change {
+  const { record } = current;
   const { currentValue, increment, initialValue, maxValue, blockSize } = operation;
   const updatedAt = nextStamp(contents, command.stampedAt);
   const next: SequenceRecord = {
@@ -116,7 +121,7 @@ function update(
     const reason = `maxValue would be ${next.maxValue}, below initialValue, ${next.initialValue}`;
     return { contents, outcome: outcomeOf(SequenceCode.invalidInput), reason };
   }
-  return withEntry(contents, { record: next, keyed }, updatedAt, outcomeOf(SequenceCode.success, next));
+  return withEntry(contents, { ...current, record: next }, updatedAt, outcomeOf(SequenceCode.success, next));
 }
 
 function reserve(
@@ -143,12 +148,12 @@ function reserve(
   if (idempotencyKey === undefined || take?.keepsRow !== true)
     return withEntry(
       contents,
-      { record, keyed: withKeyed(keyed, idempotencyKey, allocation, at) },
+      { ...current, record, keyed: withKeyed(keyed, idempotencyKey, allocation, at) },
       at,
       outcome,
     );
   const rows = [allocationRow(record, idempotencyKey, allocation, at.wall)];
-  return { ...withEntry(contents, { record, keyed }, at, outcome), rows };
+  return { ...withEntry(contents, { ...current, record, keyed }, at, outcome), rows };
 }
 
 function replay(

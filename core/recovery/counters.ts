@@ -1,34 +1,28 @@
 /**
- * Fencing tokens and sequences of a partition whose log may be incomplete. Lost nodes may have handed out higher numbers than it
- * knows, so all of them skip a margin.
+ * The locks and sequences of a recovered partition. Others may have handed out more than its log knows: lost nodes, or a cluster that
+ * was recovered from the same folders before. No folder shows the latter, so even a complete log gets these rules.
  */
 
-import { waitCovering } from '../backup/lock-wait.js';
-import { skipValues } from '../backup/sequence-skip.js';
+import type { KnownLeases } from '../backup/lock-wait.js';
 import { longestOf, withUnknownOwner } from '../partition/locks.js';
 import { mapForEach, mapSet } from '../collections/ordered-map.js';
-import { logIndex } from '../machine/units.js';
 import type { PartitionState } from '../partition/partition.js';
 import { roomIn } from '../partition/sequence-block.js';
-import { NOTHING_REMOVED, withRemoved } from '../partition/dead/removed.js';
+import { DEFAULT_SKIP, skipTime, skipValues } from '../partition/sequence-skip.js';
 import { LOCKS, SEQUENCES } from '../partition/paging/paged-maps.js';
 import { withPages, type Reading, type Replayed } from './replay.js';
 
-export interface SkippedLock {
+export interface SkippedSequence {
   readonly name: string;
-  /** `from` is the highest fencing token or sequence value in the surviving log. New grants continue after `to`. */
+  /** `from` is the highest value in the surviving log. The sequence continues after `to`, or later if it skips for its age. */
   readonly from: number;
   readonly to: number;
-}
-
-export interface SkippedSequence extends SkippedLock {
-  /** True if skipping the margin has reached the sequence's maximum, so that it has no values left. */
+  /** True if the skip has reached the sequence's maximum, so that it has no values left. */
   readonly isExhausted: boolean;
 }
 
 export interface Skipped {
   readonly state: PartitionState;
-  readonly locks: readonly SkippedLock[];
   readonly sequences: readonly SkippedSequence[];
 }
 
@@ -42,56 +36,38 @@ export function* loadCounters(partition: Replayed): Reading<void> {
   }
 }
 
-/** The wait that covers the leases of all locks in these partitions. */
-export function* lockWaitOf(partitions: readonly Replayed[]): Reading<number> {
-  let waitMs = 0;
-  for (const partition of partitions) {
-    yield* loadCounters(partition);
-    mapForEach(partition.state.locks, (_, lock) => void (waitMs = waitCovering(waitMs, longestOf(lock))));
+/** The locks of the partitions must be in memory. */
+export function leasesIn(states: readonly PartitionState[]): KnownLeases {
+  let [longestMs, heldMs, hasLocks] = [0, 0, false];
+  for (const { parameters, locks, removed } of states) {
+    longestMs = Math.max(longestMs, parameters?.longestLeaseMs ?? 0);
+    hasLocks ||= locks.size > 0 || (removed?.firstToken ?? 0) > 0;
+    mapForEach(locks, (_, lock) => void (heldMs = Math.max(heldMs, longestOf(lock))));
   }
-  return waitMs;
+  return { longestMs, heldMs, hasLocks };
 }
 
-/**
- * Advances every fencing token and every sequence by `margin`. A lock that is held stays blocked, so that its lease does not
- * end early. It loses its owner, because the lost entries may have given it to another one.
- */
-export function skipCounters(state: PartitionState, margin: number): Skipped {
-  let { locks, sequences } = state;
-  const skippedLocks: SkippedLock[] = [];
-  const skippedSequences: SkippedSequence[] = [];
+/** A lock that is held stays blocked, so that its lease does not end early. It loses its owner, because another may have had it since. */
+export function withoutOwners(state: PartitionState): PartitionState {
+  let { locks } = state;
   mapForEach(state.locks, (name, lock) => {
-    const fencingToken = lock.fencingToken + margin;
-    locks = mapSet(locks, name, { ...withUnknownOwner(lock), fencingToken });
-    skippedLocks.push({ name, from: lock.fencingToken, to: fencingToken });
+    const blocked = withUnknownOwner(lock);
+    if (blocked !== lock) locks = mapSet(locks, name, blocked);
   });
-  mapForEach(state.sequences, (name, entry) => {
-    const skipped = skipValues(entry, margin);
-    sequences = mapSet(sequences, name, skipped);
-    skippedSequences.push({
-      name,
-      from: entry.record.currentValue,
-      to: skipped.record.currentValue,
-      isExhausted: roomIn(entry.record) <= margin,
-    });
-  });
-  const removed = state.removed && { ...state.removed, firstToken: state.removed.firstToken + margin };
-  return {
-    state: withRemoved({ ...state, locks, sequences }, removed),
-    locks: skippedLocks,
-    sequences: skippedSequences,
-  };
+  return { ...state, locks };
 }
 
-/**
- * Makes the partition require a new lower bound for fencing tokens (`needsLeastToken`), and gives it one for revisions. Even a complete partition needs that,
- * because the same folders may have been recovered before. `applied` becomes at least 1, so that an empty partition is written
- * too.
- */
-export function withNewFloors(state: PartitionState, leastRevision: number): PartitionState {
-  const applied = logIndex(Math.max(1, state.applied));
-  return withRemoved(
-    { ...state, applied },
-    { ...NOTHING_REMOVED, needsLeastToken: true, ...(leastRevision > 0 && { leastRevision }) },
-  );
+/** @param skip see `RecoveryOptions.skip`. */
+export function skipSequences(state: PartitionState, skip: number | undefined): Skipped {
+  let { sequences } = state;
+  const report: SkippedSequence[] = [];
+  mapForEach(state.sequences, (name, entry) => {
+    const skipped = skipValues(entry, skip ?? DEFAULT_SKIP);
+    if (skipped === entry) return;
+    sequences = mapSet(sequences, name, skipped);
+    const { record } = skip === undefined ? skipTime(skipped, state.lastModified.wall) : skipped;
+    const from = entry.record.currentValue;
+    report.push({ name, from, to: record.currentValue, isExhausted: roomIn(record) === 0 });
+  });
+  return { state: { ...state, sequences }, sequences: report };
 }

@@ -2,9 +2,9 @@
 
 import { withFoundingMap } from '../backup/founding-ranges.js';
 import type { Layout } from '../backup/layout.js';
-import { leastRevisionAbove } from '../backup/least-revision.js';
-import { withLockWait } from '../backup/lock-wait.js';
-import { mergeRemoved, NOTHING_REMOVED } from '../partition/dead/removed.js';
+import { awaitingFloors, awaitingStart, type FirstStart } from '../backup/first-start.js';
+import { lockWaitFor, withLockWait } from '../backup/lock-wait.js';
+import { NOTHING_REMOVED, withRemoved } from '../partition/dead/removed.js';
 import { mapGet } from '../collections/ordered-map.js';
 import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../machine/units.js';
 import { nodeOfMember } from '../placement/member-id.js';
@@ -20,15 +20,7 @@ import {
 } from '../placement/partition-map.js';
 import { bestLog } from './best-log.js';
 import { brokenEntryOf, type BrokenEntry } from './broken-entry.js';
-import {
-  loadCounters,
-  lockWaitOf,
-  skipCounters,
-  withNewFloors,
-  type Skipped,
-  type SkippedLock,
-  type SkippedSequence,
-} from './counters.js';
+import { leasesIn, loadCounters, skipSequences, withoutOwners, type SkippedSequence } from './counters.js';
 import { endTransactions } from './ending.js';
 import { findMessagesInDoubt, type EntityDoubts } from './entity-messages.js';
 import { withFloorOf, withoutMembers } from './meta-group.js';
@@ -40,16 +32,14 @@ import { takeStalePages } from '../partition/paging/paged-maps.js';
 
 export interface RecoveryOptions {
   readonly tuning: ReplayTuning;
-  /** How many fencing tokens and sequence values are skipped in a partition that may have lost entries. */
-  readonly skip: number;
+  /** Each sequence skips exactly so many values. If absent, it skips `DEFAULT_SKIP`, and more for its age (`partition/sequence-skip.ts`). */
+  readonly skip?: number | undefined;
   /**
    * Shortens logs until no transaction is torn (applied in some partitions and lost in others). This drops later writes too,
    * committed writes included.
    */
   readonly isAtomic: boolean;
-  /** The lowest revision of later writes (`backup/least-revision.ts`); absent to let revisions continue. */
-  readonly leastRevision?: number;
-  /** How long a partition that may have lost entries grants no lock; absent for the longest lease (`backup/lock-wait.ts`). */
+  /** How long no lock is granted; absent for the longest lease (`backup/lock-wait.ts`). With 0, a complete log keeps the owners of its locks. */
   readonly lockWaitMs?: number | undefined;
 }
 
@@ -62,8 +52,7 @@ export interface RecoveryPlan {
   readonly layout: Layout;
   /** The replication factors that operators have set for single partitions. */
   readonly factors: ReadonlyMap<GroupId, number>;
-  /** 0 if revisions continue. */
-  readonly leastRevision: number;
+  readonly start: FirstStart;
   readonly report: RecoveryReport;
 }
 
@@ -80,9 +69,10 @@ export interface RecoveryReport extends EntityDoubts {
   readonly partitions: readonly PartitionReport[];
   readonly ranges: readonly DamagedRange[];
   readonly transactions: readonly TransactionFate[];
-  readonly locks: readonly SkippedLock[];
-  /** How long the partitions that may have lost entries grant no lock; absent for no wait. */
+  /** How long the new cluster grants no lock; absent for no wait. */
   readonly lockWaitMs?: number;
+  /** Why the operator must give that wait. The plan must not be written then. */
+  readonly needsLockWait?: string;
   readonly sequences: readonly SkippedSequence[];
 }
 
@@ -130,17 +120,20 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
   const isHashed = ({ group }: Replayed): boolean => group !== META_GROUP && group <= map.pool;
   const doubts = yield* findMessagesInDoubt(map, partitions.filter(isHashed), incomplete.filter(isHashed));
   for (const partition of partitions) yield* endTransactions(partition, transactions);
-  const lockWaitMs = incomplete.length === 0 ? 0 : (options.lockWaitMs ?? (yield* lockWaitOf(partitions)));
-  const skipped: Skipped[] = [];
-  for (const partition of incomplete) {
-    yield* loadCounters(partition);
-    const counters = skipCounters(partition.state, options.skip);
-    partition.state = withLockWait(
-      takeStalePages(counters.state).contents,
-      isHashed(partition) ? lockWaitMs : 0,
+  const hashed = partitions.filter(isHashed);
+  for (const partition of hashed) yield* loadCounters(partition);
+  const leases = leasesIn(hashed.map(({ state }) => state));
+  const wait = lockWaitFor(leases, options.lockWaitMs);
+  const lockWaitMs = wait.type === 'Known' ? wait.waitMs : 0;
+  const sequences = hashed.flatMap((partition) => {
+    const keepsOwners = options.lockWaitMs === 0 && isComplete(partition);
+    const skipped = skipSequences(
+      keepsOwners ? partition.state : withoutOwners(partition.state),
+      options.skip,
     );
-    skipped.push(counters);
-  }
+    partition.state = withLockWait(takeStalePages(skipped.state).contents, lockWaitMs);
+    return skipped.sequences;
+  });
   const { layout, partitions: others, damaged } = yield* settleRanges(map, partitions.slice(1));
   meta.state = withoutMembers(meta.state);
   for (const partition of others) partition.state = withFloorOf(meta.state, partition.state);
@@ -155,28 +148,37 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
     ranges: damaged,
     transactions,
     ...doubts,
-    locks: skipped.flatMap(({ locks }) => locks),
     ...(lockWaitMs > 0 && { lockWaitMs }),
-    sequences: skipped.flatMap(({ sequences }) => sequences),
+    ...(wait.type === 'Undecided' && { needsLockWait: wait.reason }),
+    sequences,
   };
   const overrides = partitionRecords(map).filter(({ replicationFactor }) => replicationFactor > 0);
   const factors = new Map(overrides.map(({ id, replicationFactor }) => [id, replicationFactor]));
-  const floors = others.map(({ state }) => state.removed).reduce(mergeRemoved, undefined) ?? NOTHING_REMOVED;
-  const leastRevision =
-    options.leastRevision === undefined ? 0 : leastRevisionAbove(floors, options.leastRevision);
-  return { partitions: [meta, ...others], layout, factors, leastRevision, report };
+  const longestLeaseMs = Math.max(leases.longestMs, options.lockWaitMs ?? 0);
+  const start = { lockWaitMs, longestLeaseMs, skipsByTime: options.skip === undefined };
+  return { partitions: [meta, ...others], layout, factors, start, report };
 }
 
 /** The initial partitions of a new cluster with these voters. Each voter gets a replica of every partition. */
 export function statesOf(
-  { partitions, layout, factors, leastRevision }: RecoveryPlan,
+  { partitions, layout, factors, start }: RecoveryPlan,
   voters: readonly NodeId[],
 ): readonly Replayed[] {
-  return partitions.map((partition) =>
-    partition.group === META_GROUP
-      ? { ...partition, state: withFoundingMap(partition.state, { layout, voters, factors }) }
-      : { ...partition, state: withNewFloors(partition.state, leastRevision) },
-  );
+  // A lost partition has no floors, and all must derive the same ones at the start.
+  const highest = (floor: 'leastRevision' | 'leastToken'): number =>
+    partitions.reduce((most, { state }) => Math.max(most, state.removed?.[floor] ?? 0), 0);
+  const floors = {
+    ...NOTHING_REMOVED,
+    leastRevision: highest('leastRevision'),
+    leastToken: highest('leastToken'),
+  };
+  return partitions.map((partition) => ({
+    ...partition,
+    state:
+      partition.group === META_GROUP
+        ? awaitingStart(withFoundingMap(partition.state, { layout, voters, factors }))
+        : awaitingFloors(withRemoved(partition.state, floors), start),
+  }));
 }
 
 /**

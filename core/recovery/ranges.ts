@@ -24,6 +24,7 @@ import { headOf, type PartitionMap } from '../placement/partition-map.js';
 import { laterOf } from '../watches/cursor.js';
 import { piecesOfSpaces, type Claim, type Piece } from './range-claims.js';
 import { applyOwn, withPages, type Reading, type Replayed } from './replay.js';
+import { retryWindowOf } from '../partition/parameters.js';
 
 /** An interval of keys whose last owner has not survived, or has lost the log entries that brought the keys to it. */
 export interface DamagedRange extends KeySpan {
@@ -166,7 +167,9 @@ function* restrictTo(
     if (start !== '') yield* purge(partition, next, { keySpace, start: '', end: start });
     if (end !== '') yield* purge(partition, next, { keySpace, start: end, end: '' });
   }
-  const adoptedUntil = logIndex(partition.state.applied + partition.tuning.retryWindow);
+  const adoptedUntil = logIndex(
+    partition.state.applied + retryWindowOf(partition.state, partition.tuning.retryWindow),
+  );
   partition.state = {
     ...partition.state,
     ownership: { ...next, adopted: (known ?? next).adopted, adoptedUntil },

@@ -33,7 +33,10 @@ import { operationsIn } from '../operations/joined-writes.js';
 import { namedIn, soleOperationOf, type LogEntry } from '../operations/log-entry.js';
 import { entryOf } from '../operations/stored-forms.js';
 
-/** The settings on which the result of a log depends. They must be those of the old cluster. */
+/**
+ * The settings with which a log is applied. From cluster version 10 on, the log sets its own `retryWindow` and `hotRevisions`
+ * (`partition/parameters.ts`). For earlier entries, `retryWindow` must be that of the old cluster.
+ */
 export type ReplayTuning = Pick<FullTuning, 'retryWindow' | 'separateValuesFrom' | 'hotRevisions'>;
 
 export interface ColdRead {

@@ -69,7 +69,6 @@ export function recoverReplica(
     transactions: [],
     messages: [],
     uncheckedEntities: [],
-    locks: [],
     sequences: [],
   };
   return { replica, index: log.lastIndex, report };

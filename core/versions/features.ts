@@ -5,6 +5,8 @@
 export const FEATURES = {
   // A node tells the leader how many nodes its flags need for a new cluster, and a cluster that would outgrow them refuses to grow.
   reportedFounders: 10,
+  // The log sets the parameters of a partition, such as its retry window and its longest lease. Backups have that lease.
+  partitionParameters: 10,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

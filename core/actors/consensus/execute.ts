@@ -41,14 +41,18 @@ import { asProposed } from '../../operations/joined-writes.js';
 import { tooOld } from '../../partition/partition.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { entriesKept } from '../../partition/retry-table.js';
+import { retryWindowOf } from '../../partition/parameters.js';
+import { awaitsStart, NOT_STARTED } from './parameters.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
 export function submit(turn: Turn, own: Consensus, execution: Execution<Work>): void {
   const { group, operation } = execution;
   const mode = modeOf(operation);
+  const view = groupView(turn, group);
+  if (awaitsStart(view)) return answer(turn, execution, tryAgain(view, NOT_STARTED));
   if (isRead(operation) && mode === 'stale') {
-    if (waitsForPages(turn, own, execution, groupView(turn, group).partition)) return;
-    return show(turn, execution, operation, groupView(turn, group).partition);
+    if (waitsForPages(turn, own, execution, view.partition)) return;
+    return show(turn, execution, operation, view.partition);
   }
   const opened = openGroup(turn, own, group);
   opened.submitted += 1;
@@ -222,7 +226,8 @@ function answerOfMove(
   // Refuse only if the write was certainly not applied here: the state has reached the request's basis, and still has all retry
   // records since then.
   const age = partition.applied - basis;
-  return age >= 0 && age < entriesKept(partition.retries, partition.applied, options.retryWindow)
+  return age >= 0 &&
+    age < entriesKept(partition.retries, partition.applied, retryWindowOf(partition, options.retryWindow))
     ? fenced(partition, operation, basis)
     : undefined;
 }

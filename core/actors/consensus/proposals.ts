@@ -40,6 +40,7 @@ import { changeLead, tickForTimers, tickOf, tickProposed } from './ticks.js';
 import type { Upkeep } from '../../operations/log-entry.js';
 import { storedOperation, storedUpkeep, type StoredCommand } from '../../operations/stored-forms.js';
 import { LEFT_IN_LOG } from '../../operations/unknown-outcome.js';
+import { awaitsStart, NOT_STARTED, withNewParameters } from './parameters.js';
 
 /**
  * Whether a request is a retry of a write that is already applied or proposed. Such a retry is answered here from the retry
@@ -120,6 +121,10 @@ export function proposeOperation(
   }
   // The proposal is from an earlier term. The entities actor already answered its callers when that term ended.
   if (replyTo.type === 'Entity' && replyTo.term !== opened.raft.term) return undefined;
+  if (awaitsStart(opened)) {
+    answer(turn, execution, tryAgain(opened, NOT_STARTED));
+    return undefined;
+  }
   if (outgrowsWindow(turn, opened, basis)) {
     const isNew = opened.partition.applied < opened.raft.termStart;
     const refused = isNew
@@ -178,7 +183,7 @@ export function proposeTick(turn: Turn, opened: OpenGroup): void {
 
 function payloadOf(turn: Turn, opened: OpenGroup, given: Command, extend: boolean): Uint8Array {
   const { state } = turn.published.membership;
-  const command = withBlockSize(turn, opened, withToldExpiries(given));
+  const command = withNewParameters(turn, opened, withBlockSize(turn, opened, withToldExpiries(given)));
   const isUpgraded = beganAtFirstVersion(state);
   const marked = extend ? withFields(command, { keepsExpiry: true, stampsExtension: true }) : command;
   return encodeCommand(isUpgraded ? { ...marked, isUpgraded } : marked);

@@ -135,7 +135,9 @@ function announceLeader(turn: Turn, opened: OpenGroup): void {
 
 /** Notifies the membership actor when keys of the meta partition have changed, because one of them holds the roster. */
 function notifyOfRoster(turn: Turn, { partition, before }: OpenGroup): void {
-  if (partition.keys !== before.partition.keys) send(turn, { to: 'membership', type: 'MetaApplied' });
+  const hasStarted = partition.parameters?.startedMs !== before.partition.parameters?.startedMs;
+  if (partition.keys !== before.partition.keys || hasStarted)
+    send(turn, { to: 'membership', type: 'MetaApplied' });
 }
 
 function notifyOfMap(turn: Turn, opened: OpenGroup): void {

@@ -77,7 +77,10 @@ function pauseOf(
   keys: LeaderView,
   locks: LeaderView,
 ): number | undefined {
-  const { electionTimeoutMs } = turn.options;
+  const { electionTimeoutMs, heartbeatIntervalMs } = turn.options;
+  // A restored partition gets its start time with a tick (`parameters.ts`).
+  if (opened.partition.parameters?.awaitsStart === true)
+    return lead.hasTicked || lead.isRefused === true ? heartbeatIntervalMs : 0;
   // The leases of prepared transactions are in no table yet, but their time is passing.
   // Only ticks end the wait for locks after a restore.
   if (hasPreparedLeases(opened) || opened.partition.clock?.locksFromMs !== undefined)

@@ -211,6 +211,7 @@ function stateOfLock(
   own: LeaderActor,
   operation: AcquireLockOperation,
 ): ReturnType<typeof lockStateFor> {
+  if (own.group.partition.clock?.locksFromMs !== undefined) return 'busy';
   if (isOnDisk(own, operation) || turn.now.monotonic > endOfLease(own, operation)) return 'free';
   return lockStateFor(contentsOf(own, operation), operation);
 }

@@ -37,6 +37,7 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
       return messageReceived(turn, own, message.from, message.message);
     case 'MetaApplied':
       followPolicies(turn, own);
+      followStart(turn, own);
       return metaApplied(turn, own);
     case 'GroupChanged':
       return noteGroup(turn, own, message.group);
@@ -86,6 +87,11 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
     default:
       return unreachable(message);
   }
+}
+
+function followStart(turn: Turn, own: MembershipActor): void {
+  const startedMs = groupView(turn, META_GROUP).partition.parameters?.startedMs;
+  if (startedMs !== undefined && startedMs !== own.state.startedMs) own.state = { ...own.state, startedMs };
 }
 
 /** Leaders apply new retention policies at once. */

@@ -55,6 +55,8 @@ export interface Membership {
   readonly upgrade?: Upgrade;
   /** The retention policies, as the meta partition has applied them; absent if none was ever set. */
   readonly retention?: RetentionPolicies;
+  /** When a restored or recovered cluster first ran, as the meta partition has applied it. @internal */
+  readonly startedMs?: number;
 }
 
 export interface Leaving {

@@ -42,6 +42,7 @@ import { keptAllocation } from '../../partition/allocation-rows.js';
 import { answer, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
+import { sequenceIn } from '../../partition/sequence-skip.js';
 
 /**
  * The actor's state for a partition: the reserved blocks of values, by the name of the sequence. `blocks` is undefined while this
@@ -114,7 +115,7 @@ function reserve(turn: Turn, own: Sequences, { execution, operation, confirmed }
   }
   const { name, count, idempotencyKey } = operation;
   const blocks = blocksOf(own, name);
-  const entry = mapGet(own.group.partition.sequences, name);
+  const entry = sequenceIn(own.group.partition, name);
   const isReplay = entry !== undefined && idempotencyKey !== undefined && isKnown(own, entry, idempotencyKey);
   const kept = idempotencyKey === undefined ? undefined : KEEPS_ROW;
   const taken = blocks.held === undefined || isReplay ? undefined : takeFromBlock(blocks.held, count);

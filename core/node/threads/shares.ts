@@ -60,7 +60,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
   const { shared: told } = state;
   if (told === undefined && !hasMoved) return;
   const { isDiskLow } = consensus;
-  const { reluctant, upgrade, retention, fullNodes } = membership.state;
+  const { reluctant, upgrade, retention, startedMs, fullNodes } = membership.state;
   const hasMap = (hosting.state?.mapVersion ?? 0) > 0;
   const isSame =
     told !== undefined &&
@@ -68,6 +68,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
     told.reluctant === reluctant &&
     told.upgrade === upgrade &&
     told.retention === retention &&
+    told.startedMs === startedMs &&
     told.fullNodes === fullNodes &&
     told.hasMap === hasMap &&
     told.time.source === time.source &&
@@ -93,6 +94,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
     reluctant,
     upgrade,
     ...(retention && { retention }),
+    ...(startedMs !== undefined && { startedMs }),
     ...(fullNodes && { fullNodes }),
     hasMap,
     ...(partitionCount(turn) !== turn.options.partitions && { partitions: partitionCount(turn) }),

@@ -93,7 +93,7 @@ function stepWorker(
 }
 
 function withShared(state: NodeState, shared: Shared): NodeState {
-  const { isDiskLow, reluctant, upgrade, retention, fullNodes, memory } = shared;
+  const { isDiskLow, reluctant, upgrade, retention, startedMs, fullNodes, memory } = shared;
   return withFields(state, {
     isDiskLow,
     membership: {
@@ -101,6 +101,7 @@ function withShared(state: NodeState, shared: Shared): NodeState {
       reluctant,
       ...(upgrade && { upgrade }),
       ...(retention && { retention }),
+      ...(startedMs !== undefined && { startedMs }),
       ...(fullNodes && { fullNodes }),
     },
     threads: withFields(state.threads as Threads, { shared, memory }),

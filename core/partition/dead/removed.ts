@@ -69,9 +69,8 @@ const TOKENS_PER_MS = 1_000;
 const MAX_LEAST_TOKEN = 9e15;
 
 /**
- * Before the first lock grant after a restore or recovery, raises the lowest fencing token to the wall time times
- * `TOKENS_PER_MS`. This cluster cannot know which tokens were given by the old cluster, or by another one made from the same
- * data. But all their tokens are below that number.
+ * In a cluster that a release up to 0.8.0 has restored or recovered, the first grant of a lock raises the lowest fencing token to the
+ * wall time times `TOKENS_PER_MS`. Later releases set it before any grant (`../start-floors.ts`).
  */
 export function withLeastToken<C extends HasRemoved>(contents: C, wallMs: number): C {
   if (contents.removed?.needsLeastToken !== true) return contents;

@@ -28,6 +28,7 @@ import { ROW_WRITE } from './entity-operations.js';
 import { OPERATIONS } from './operations.js';
 import { type LogEntry } from '../../operations/log-entry.js';
 import { entryOf, type StoredCommand } from '../../operations/stored-forms.js';
+import { PARAMETER_CHANGE } from '../records/parameters.js';
 
 /** The bytes of a command: the payload of its log entry. Equal commands give equal bytes. */
 export function encodeCommand(command: Command): Uint8Array {
@@ -174,6 +175,8 @@ export const COMMAND = hotMessage<CommandFields>(
     isUndated: optional(bool(126)),
     /** A version that this command replaces without history leaves a placeholder. From cluster version 9 on. */
     leavesPlaceholder: optional(bool(141)),
+    /** The parameters of the partition that change from this command on. From cluster version 10 on. */
+    parameters: optionalPart(150, PARAMETER_CHANGE),
   },
   (reader, { operation, take, trim, reclaim, rows }) => {
     if (rows !== undefined && operation.type !== 'Set') refuse(reader, 'rows', operation);

@@ -23,8 +23,8 @@ export const REMOVED = message<Removed>('Removed', {
   firstToken: unsigned(2),
   until: timestamp(3), // The latest time at which a removed key was deleted or expired; absent for none.
   /**
-   * After a restore or a recovery: the lowest fencing token that a lock may get, and whether the next grant must still derive
-   * that token from its timestamp.
+   * After a restore or a recovery: the lowest fencing token that a lock may get, and whether that token must still be
+   * derived from the time.
    */
   leastToken: optional(unsigned(4)),
   needsLeastToken: optional(bool(5)),

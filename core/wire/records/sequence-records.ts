@@ -54,4 +54,5 @@ const KEYED_ALLOCATION = message<KeyedAllocation>('KeyedAllocation', {
 export const SEQUENCE_ENTRY = message<SequenceEntry>('SequenceEntry', {
   record: part(1, RECORD),
   keyed: repeated(2, KEYED_ALLOCATION), // Oldest first.
+  skippedUntilMs: optional(unsigned(3)), // The wall time up to which restores have skipped values. From cluster version 10 on.
 });

@@ -23,6 +23,8 @@ import { KEY_ENTRY, RETRY_RECORD } from './state-records.js';
 import { PREPARED_TRANSACTION, TRANSACTION_RECORD } from './transaction-records.js';
 import type { WriteCount, WriteMark } from '../../partition/write-count.js';
 import { BLOCK_RUN, BLOCKS_HEAD, type BlocksHead } from './version-blocks.js';
+import type { PartitionParameters } from '../../partition/parameters.js';
+import { PARAMETERS } from './parameters.js';
 
 export interface StateHead {
   readonly applied: LogIndex;
@@ -38,6 +40,7 @@ export interface StateHead {
   readonly count?: WriteCount;
   readonly blocks?: BlocksHead;
   readonly hasOwnBlocks?: true;
+  readonly parameters?: PartitionParameters;
   /** How many pages of history were ever written. */
   readonly pagesWritten: number;
   /** The counters of `Paged` (`partition/contents.ts`): the leaf pages ever written, and the snapshot records that they save. */
@@ -78,6 +81,7 @@ export const STATE_HEAD = message<StateHead>(
     blocks: optionalPart(101, BLOCKS_HEAD), // The blocks of archived versions; absent until a command sets their size.
     /** The blocks may differ from those with the same numbers on other replicas. From cluster version 9 on. */
     hasOwnBlocks: optional(bool(140)),
+    parameters: optionalPart(150, PARAMETERS), // From cluster version 10 on.
   },
   (reader, { applied, holdsChangedAt, floor }) => {
     if (holdsChangedAt === undefined) return;

@@ -2,16 +2,18 @@
 
 import { InvalidArgumentError, Option } from 'commander';
 
-import { DEFAULT_SKIP, MAX_SKIP } from '../../../core/backup/sequence-skip.js';
 import { MAX_EXPIRES_MS } from '../../../core/operations/key-value-command.js';
+import { MAX_SKIP } from '../../../core/partition/sequence-skip.js';
 import { wholeNumber } from '../shared/arguments.js';
 
 export function skipOption(description: string): Option {
-  return new Option('--skip <number>', description).argParser(upTo('--skip', MAX_SKIP)).default(DEFAULT_SKIP);
+  const text = `${description} (default: a million, and up to a million for each second of its age)`;
+  return new Option('--skip <number>', text).argParser(upTo('--skip', MAX_SKIP));
 }
 
-export function lockWaitOption(description: string): Option {
-  const text = `${description} (default: the longest lease of up to 10 minutes that is held)`;
+export function lockWaitOption(): Option {
+  const text =
+    'how long the new cluster grants no lock (default: the longest lease that the old one was asked for)';
   return new Option('--lock-wait <ms>', text).argParser(upTo('--lock-wait', MAX_EXPIRES_MS));
 }
 

@@ -8,7 +8,6 @@ import { createInterface } from 'node:readline';
 
 import { Command, Option } from 'commander';
 
-import { revisionOfTime } from '../../../core/backup/least-revision.js';
 import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import { MAX_MEMBERS } from '../../../core/placement/roster.js';
 import { codeIn } from '../../../core/replicated/carried.js';
@@ -30,7 +29,7 @@ interface RecoverFlags {
   readonly to?: string;
   readonly peers?: ReadonlyMap<number, Address>;
   readonly cluster?: string;
-  readonly skip: number;
+  readonly skip?: number;
   readonly lockWait?: number;
   readonly atomic?: boolean;
   readonly allowTornTransactions?: boolean;
@@ -59,8 +58,8 @@ export function recoverCommand(): Command {
       '--cluster <name>',
       'a new name, which keeps the old nodes out (default: the old one with a random suffix)',
     )
-    .addOption(skipOption('without a majority: how many fencing tokens and sequence values to skip'))
-    .addOption(lockWaitOption('without a majority: how long the new cluster grants no lock'))
+    .addOption(skipOption('how many values each sequence skips'))
+    .addOption(lockWaitOption())
     .option('--atomic', 'without a majority: drop the newest entries until no transaction is cut in half')
     .option('--allow-torn-transactions', 'without a majority: keep the surviving half of a transaction')
     .option(
@@ -68,7 +67,10 @@ export function recoverCommand(): Command {
       'continue although no folder has a replica of some partitions: they begin empty',
     )
     .addOption(
-      new Option('--set <name=number>', 'the settings of the old nodes, as `serve` had them')
+      new Option(
+        '--set <name=number>',
+        'settings for the new nodes. A log of release 0.8.0 or earlier needs the `retryWindow` of the old nodes',
+      )
         .env('WAVETANK_SET')
         .argParser(parseSettings)
         .default({}, 'none'),
@@ -119,7 +121,6 @@ async function recover(paths: readonly string[], flags: RecoverFlags, command: C
             skip: flags.skip,
             isAtomic: flags.atomic === true,
             lockWaitMs: flags.lockWait,
-            leastRevision: revisionOfTime(Date.now()),
           })
         : await openServiceRecovery(paths, workFolder(), { code, peers: flags.peers });
     await reportAndWrite(recovery, flags, command);
@@ -226,9 +227,10 @@ async function reportAndWrite(recovery: Recovery, flags: RecoverFlags, command: 
   const lost = flags.allowLostPartitions === true ? undefined : lostText(recovery.report);
   const torn =
     flags.allowTornTransactions === true ? undefined : tornText(recovery.report, flags.atomic === true);
+  const { needsLockWait } = recovery.report;
   const isConfirmed =
     to !== undefined &&
-    (lost ?? torn) === undefined &&
+    (lost ?? torn ?? needsLockWait) === undefined &&
     (flags.yes === true || (!json && (await confirm(to))));
   if (to === undefined || peers === undefined || !isConfirmed) {
     if (json) process.stdout.write(`${JSON.stringify(report)}\n`);
@@ -237,6 +239,7 @@ async function reportAndWrite(recovery: Recovery, flags: RecoverFlags, command: 
         `${lost}, so nothing was written. Add the folders of other nodes, restore a backup, or accept the loss with --allow-lost-partitions.`,
       );
     if (to !== undefined && torn !== undefined) refuse(torn);
+    if (to !== undefined && needsLockWait !== undefined) refuse(`nothing was written: ${needsLockWait}.`);
     if (to !== undefined)
       refuse('not confirmed, so nothing was written. Add --yes to go on without the question.');
     return print('\nNothing was changed. Add --to and --peers to make the folders of a new cluster.\n');

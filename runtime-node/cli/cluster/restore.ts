@@ -4,7 +4,7 @@ import { Command, Option } from 'commander';
 
 import { leafOf, manifestsIn } from '../../../core/backup/catalog.js';
 import { chooseChain } from '../../../core/backup/choose-chain.js';
-import { DEFAULT_FENCING_GAP, underPrefixes, type UnknownKeys } from '../../../core/backup/restore.js';
+import { underPrefixes, type UnknownKeys } from '../../../core/backup/restore.js';
 import { MAX_MEMBERS } from '../../../core/placement/roster.js';
 import type { Restored, RestoreRequest } from '../../store/backups/restore.js';
 import type { RestoredService } from '../../store/replicated/restore.js';
@@ -27,7 +27,7 @@ interface Flags extends StoreFlags {
   readonly id?: number;
   readonly restoreToken?: string;
   readonly fencingGap: number;
-  readonly skip: number;
+  readonly skip?: number;
   readonly lockWait?: number;
   readonly unknownKeys?: UnknownKeys;
   readonly json?: boolean;
@@ -53,14 +53,14 @@ export function restoreCommand(): Command {
     )
     .option(
       '--fencing-gap <number>',
-      'added to the fencing token of every lock',
+      'added to the fencing token of every lock, besides the jump to the present time',
       wholeNumber('--fencing-gap', 0),
-      DEFAULT_FENCING_GAP,
+      0,
     )
     .addOption(
       skipOption('how many values each sequence skips, beyond those of earlier restores; 0 for none at all'),
     )
-    .addOption(lockWaitOption('how long the new cluster grants no lock'))
+    .addOption(lockWaitOption())
     .addOption(
       new Option(
         '--unknown-keys <choice>',
@@ -194,12 +194,17 @@ function howToStart(same: readonly string[], { to, nodes, id: node }: Flags): re
 function countersOf({
   sequences,
   skipped,
+  skipsByTime,
   exhaustedSequences,
   heldLocks,
   lockWaitMs,
 }: Restored): readonly string[] {
   return [
-    ...(sequences === 0 || skipped === 0 ? [] : [`Each sequence skips ${count(skipped, 'value')} (--skip).`]),
+    ...(sequences === 0 || skipped === 0
+      ? []
+      : [
+          `Each sequence skips ${count(skipped, 'value')}${skipsByTime ? ', and up to a million for each second of its age' : ''} (--skip).`,
+        ]),
     ...exhaustedSequences.map(
       (name) =>
         `warning: the sequence ${JSON.stringify(name)} has no values left. Raise its maximum, or restore with a smaller --skip`,

@@ -5,12 +5,11 @@
 
 import type { Catalog } from '../../../core/backup/catalog.js';
 import type { Manifest } from '../../../core/backup/manifest.js';
-import { laterBackups, readSequences, type LaterSequences } from '../../../core/backup/newest-sequences.js';
+import { laterBackups, readLaterBackup, type Later } from '../../../core/backup/newest-sequences.js';
 import { BackupError } from '../../../core/backup/outcome.js';
 import { runTask, type Surroundings } from './run-task.js';
 
-export interface Later {
-  readonly sequences: LaterSequences;
+export interface ReadLater extends Later {
   /** For the operator: the later backups that could not be read. */
   readonly warnings: readonly string[];
 }
@@ -21,13 +20,13 @@ export async function readLater(
   of: Manifest,
   timeMs: number,
   surroundings: Surroundings,
-): Promise<Later> {
-  const sequences: LaterSequences = new Map();
+): Promise<ReadLater> {
+  const later: Later = { sequences: new Map(), longestLeaseMs: 0 };
   const warnings: string[] = [];
   for (const newestFirst of laterBackups(catalog, of, timeMs)) {
     for (const manifest of newestFirst.slice(0, MAX_TRIED)) {
       try {
-        await runTask(readSequences(manifest, timeMs, sequences), surroundings);
+        await runTask(readLaterBackup(manifest, timeMs, later), surroundings);
         break;
       } catch (error) {
         if (!(error instanceof BackupError) || error.outcome === 'Cancelled') throw error;
@@ -37,7 +36,7 @@ export async function readLater(
       }
     }
   }
-  return { sequences, warnings };
+  return { ...later, warnings };
 }
 
 const MAX_TRIED = 3;

@@ -4,21 +4,19 @@ import { randomBytes } from 'node:crypto';
 
 import { leafOf, verifyChain, type Catalog, type Chain } from '../../../core/backup/catalog.js';
 import { foundedClusterId } from '../../../core/backup/founding.js';
-import { revisionOfSeed, revisionOfTime } from '../../../core/backup/least-revision.js';
 import { formatOf } from '../../../core/backup/manifest.js';
 import type { RestoredPolicies } from '../../../core/backup/policy-history.js';
 import {
   checkCoverage,
-  DEFAULT_FENCING_GAP,
   restoreChain,
   type RestoreCounts,
   type UnknownKeys,
 } from '../../../core/backup/restore.js';
-import { DEFAULT_SKIP } from '../../../core/backup/sequence-skip.js';
+import { planRestore } from '../../../core/backup/restore-plan.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { readLater } from './later-sequences.js';
 import { checkTarget, writeNewCluster, type WrittenCluster } from './new-cluster.js';
-import { noteRestore } from './restore-log.js';
+import { readNotes, writeNotes } from './restore-log.js';
 import { runTask } from './run-task.js';
 import type { BackupStore } from './store.js';
 
@@ -39,7 +37,7 @@ export interface RestoreRequest {
    */
   readonly cluster?: string | undefined;
   readonly fencingGap?: number | undefined;
-  /** How many values each sequence skips, beyond those that earlier restores from this store have skipped. */
+  /** See `RestoreChoices.skip`. */
   readonly skip?: number | undefined;
   readonly lockWaitMs?: number | undefined;
   readonly unknownKeys?: UnknownKeys | undefined;
@@ -49,8 +47,9 @@ export interface Restored extends WrittenCluster, Readonly<RestoreCounts>, Resto
   readonly cluster: string;
   readonly partitions: number;
   readonly timeMs: number;
-  /** How many values each sequence has skipped. */
+  /** How many values each sequence has skipped, and whether it skips more for its age. */
   readonly skipped: number;
+  readonly skipsByTime: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -72,70 +71,28 @@ export async function restore(
     warn: (text: string) => void ofKeys.add(text),
   };
   const store = { ...given, packing: { ...packing, formerKeys } };
-  const {
-    chain,
-    target,
-    only,
-    unknownKeys,
-    lockWaitMs,
-    fencingGap = DEFAULT_FENCING_GAP,
-    skip = DEFAULT_SKIP,
-  } = request;
-  const { partitions, checksum, cluster: oldName, timeMs: end } = leafOf(chain);
+  const { chain, target, only, unknownKeys, lockWaitMs, fencingGap, skip } = request;
+  const { partitions, cluster: oldName, timeMs: end } = leafOf(chain);
   const { timeMs = end } = request;
   checkCoverage(chain, timeMs, isoTime);
   await checkTarget(target);
   await runTask(verifyChain(chain), { store, signal });
-  const { sequences: laterSequences, warnings } = await readLater(request.catalog, chain[0], timeMs, {
-    store,
-    signal,
-  });
+  const later = await readLater(request.catalog, chain[0], timeMs, { store, signal });
   const voters = request.voters.map(nodeId);
   const token = only?.token ?? randomBytes(16).toString('hex');
-  const noted = await noteRestore(
-    store,
-    foundedClusterId(JSON.stringify([token, checksum, skip])),
-    skip,
-    signal,
-  );
-  const { skipped } = noted;
-  // The cluster id is derived from everything that affects the restored data. So nodes that were restored with different inputs
-  // refuse each other.
-  const seed = JSON.stringify([
-    token,
-    checksum,
-    timeMs,
-    voters,
-    fencingGap,
-    skipped,
-    lockWaitMs,
-    unknownKeys,
-    [...laterSequences].map(([name, { record }]) => [name, record.currentValue, record.revision]),
-  ]);
+  const choices = { chain, timeMs, voters, token, fencingGap, skip, lockWaitMs, unknownKeys };
+  const { plan, seed, notes } = planRestore(choices, later, skip === 0 ? [] : await readNotes(store, signal));
+  const ofNotes = notes === undefined ? [] : await writeNotes(store, notes, signal);
   const { cluster = restoredName(oldName, seed) } = request;
   let counts: (RestoreCounts & RestoredPolicies) | undefined;
-  const plan = { target, cluster, partitions, voters, only: only?.node, seed };
-  const leastRevision =
-    only === undefined || voters.length === 1
-      ? revisionOfTime(Math.max(Date.now(), end))
-      : revisionOfSeed(seed, end);
-  const counters = { fencingGap, skip: skipped, laterSequences, leastRevision, lockWaitMs };
-  const written = await writeNewCluster(plan, async ({ write }) => {
-    counts = await runTask(restoreChain({ chain, timeMs, voters, unknownKeys, ...counters }), {
-      store,
-      signal,
-      write,
-    });
+  const folders = { target, cluster, partitions, voters, only: only?.node, seed };
+  const written = await writeNewCluster(folders, async ({ write }) => {
+    counts = await runTask(restoreChain(plan), { store, signal, write });
   });
   const found = counts as RestoreCounts & RestoredPolicies;
-  const all = [
-    ...ofKeys,
-    ...warnings,
-    ...noted.warnings,
-    ...policyWarnings(chain, timeMs, found),
-    ...(lockWaitMs === undefined ? leaseWarnings(chain, found) : []),
-  ];
-  return { ...written, ...found, cluster, partitions, timeMs, skipped, warnings: all };
+  const warnings = [...ofKeys, ...later.warnings, ...ofNotes, ...policyWarnings(chain, timeMs, found)];
+  const { skip: skipped = 0, skipsByTime = false } = plan;
+  return { ...written, ...found, cluster, partitions, timeMs, skipped, skipsByTime, warnings };
 }
 
 export function restoredName(oldName: string, seed: string): string {
@@ -157,15 +114,4 @@ function policyWarnings(
   return mayLackPolicies
     ? [`the retention policies of that time are not known, so older ones were taken. ${remedy}`]
     : [];
-}
-
-const FIRST_FORMAT_WITH_LEASES = 9;
-
-function leaseWarnings(chain: Chain, { locks }: RestoreCounts): readonly string[] {
-  const format = formatOf(leafOf(chain));
-  if (locks === 0 || format >= FIRST_FORMAT_WITH_LEASES) return [];
-  return [
-    `a backup of format ${format} does not say which locks were held, so the new cluster grants them at once. ` +
-      'If a holder may still run, restore again with --lock-wait and the longest lease in ms',
-  ];
 }

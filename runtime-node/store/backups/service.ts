@@ -48,7 +48,7 @@ export interface BackupJobs {
   verify(id: string): Promise<readonly BackupInfo[]>;
   collectGarbage(isDryRun: boolean): Promise<GarbageReport>;
   /** Writes the data folder of a cluster of one node. @param timeMs 0 for the end of the chain. */
-  restore(id: string, targetDir: string, timeMs: number): Promise<RestoreAnswer>;
+  restore(id: string, targetDir: string, timeMs: number, lockWaitMs?: number): Promise<RestoreAnswer>;
   /**
    * Runs the work after the earlier backup jobs, so that no backup pins the node's files meanwhile. Returns false and skips the
    * work if those jobs take longer than `waitMs`.
@@ -193,7 +193,12 @@ export async function openBackupJobs(
     }
   }
 
-  async function restoreBelowRoot(id: string, targetDir: string, asked: number): Promise<RestoreAnswer> {
+  async function restoreBelowRoot(
+    id: string,
+    targetDir: string,
+    asked: number,
+    lockWaitMs?: number,
+  ): Promise<RestoreAnswer> {
     if (options.restoreRoot === undefined) {
       const message =
         'clients may not restore backups on this node: start it with --restore-root, or use `wavetank restore`';
@@ -207,7 +212,7 @@ export async function openBackupJobs(
     const only = { node: 1, token: randomUUID() };
     const restored = await restore(
       store,
-      { catalog, chain, timeMs, target, voters: [1], only, cluster },
+      { catalog, chain, timeMs, target, voters: [1], only, cluster, lockWaitMs },
       signal,
     );
     for (const warning of restored.warnings) log.warn({ event: 'backup-store-failed' }, warning);
@@ -236,7 +241,7 @@ export async function openBackupJobs(
         return infosOfChain(chain);
       }),
     collectGarbage: (isDryRun) => inTurn(() => collectGarbage(isDryRun)),
-    restore: (id, targetDir, timeMs) => inTurn(() => restoreBelowRoot(id, targetDir, timeMs)),
+    restore: (...request) => inTurn(() => restoreBelowRoot(...request)),
     async betweenJobs(work, waitMs) {
       const earlier = queue;
       const isFree = Promise.race([earlier.then(() => true), sleep(waitMs, false, { ref: false })]);

@@ -23,6 +23,7 @@ const BACKUP_CODES: Readonly<Record<BackupOutcome, status>> = {
   CorruptArtifact: status.FAILED_PRECONDITION,
   TargetOutsideCoverage: status.FAILED_PRECONDITION,
   ExactCheckpointUnavailable: status.FAILED_PRECONDITION,
+  NeedsLockWait: status.FAILED_PRECONDITION,
   UnsupportedFormat: status.FAILED_PRECONDITION,
 };
 

@@ -1,7 +1,7 @@
 /** The human-readable report of a recovery. */
 
 import { listed } from '../../../core/machine/listed.js';
-import type { SkippedLock } from '../../../core/recovery/counters.js';
+import type { SkippedSequence } from '../../../core/recovery/counters.js';
 import type { MessageInDoubt } from '../../../core/recovery/entity-messages.js';
 import type { PartitionReport, RecoveryReport } from '../../../core/recovery/plan.js';
 import type { DamagedRange } from '../../../core/recovery/ranges.js';
@@ -35,12 +35,12 @@ export function reportText(report: RecoveryReport): string {
       report.uncheckedEntities,
       quote,
     ),
-    counterSection('Fencing tokens that lost nodes may have handed out are skipped', report.locks, () => ''),
-    counterSection(
-      'Sequence values that lost nodes may have handed out are skipped',
+    list(
+      'Sequences skip the values that may have been handed out since (--skip)',
       report.sequences,
-      ({ isExhausted }) => (isExhausted ? ', its maximum: it has no values left' : ''),
+      sequenceText,
     ),
+    lockWaitText(report),
     verdict(report),
   ];
   return sections.filter((section) => section !== '').join('\n');
@@ -160,17 +160,15 @@ function messageSections(messages: readonly MessageInDoubt[]): readonly string[]
   );
 }
 
-function counterSection<Counter extends SkippedLock>(
-  title: string,
-  counters: readonly Counter[],
-  remark: (counter: Counter) => string,
-): string {
-  const skipping = counters.filter(({ from, to }) => to !== from);
-  return list(
-    title,
-    skipping,
-    (each) => `${quote(each.name)}: from ${each.from} to ${each.to}${remark(each)}`,
-  );
+function sequenceText({ name, from, to, isExhausted }: SkippedSequence): string {
+  return `${quote(name)}: from ${from} to ${isExhausted ? `${to}, its maximum: it has no values left` : `at least ${to}`}`;
+}
+
+function lockWaitText({ lockWaitMs, needsLockWait }: RecoveryReport): string {
+  if (needsLockWait !== undefined) return `The wait for locks is open: ${needsLockWait}.\n`;
+  return lockWaitMs === undefined
+    ? ''
+    : `The new cluster grants no lock in its first ${lockWaitMs} ms (--lock-wait).\n`;
 }
 
 function list<Item>(title: string, items: readonly Item[], line: (item: Item) => string): string {
@@ -198,7 +196,7 @@ function verdict(report: RecoveryReport): string {
   const ofBroken = broken.map(
     ({ group, kept }) =>
       `WRITES ARE DROPPED: partition ${group} ends with entry ${kept}. If the old nodes stopped at the next one, they have acknowledged ` +
-      'none of them. If they did not stop there, give their --set flags, and do not use this result.\n',
+      'none of them. If they did not stop there, do not use this result.\n',
   );
   if (broken.length > 0 && short.length === 0 && lost === undefined) return ofBroken.join('');
   return (
@@ -214,10 +212,7 @@ function verdict(report: RecoveryReport): string {
           : ` Missing ${nodes.length === 1 ? 'is node' : 'are nodes'} ${listed(nodes)}.`),
       report.service !== undefined
         ? 'The commands after the newest change cannot be listed. Ids and tokens that they handed out may be handed out again.'
-        : 'What was written after the newest change of a partition cannot be listed. Locks and sequences that were first used then begin anew.',
-      ...(report.lockWaitMs === undefined
-        ? []
-        : [`Those partitions grant no lock in their first ${report.lockWaitMs} ms (--lock-wait).`]),
+        : 'What was written after the newest change of a partition cannot be listed. Sequences that were created then are gone.',
       ...(mayCut
         ? ['--atomic takes back the transactions that are cut in half, and the writes after them.']
         : []),

@@ -22,6 +22,7 @@ export const BACKUP_STATUSES: Readonly<Record<BackupOutcome, number>> = {
   NeedsFull: 422,
   CorruptChain: 422,
   SeveralClusters: 422,
+  NeedsLockWait: 422,
   CorruptArtifact: 422,
   TargetOutsideCoverage: 422,
   ExactCheckpointUnavailable: 422,

@@ -9,7 +9,6 @@ import { endOfMillisecond } from '../../../core/backup/cut.js';
 import { type Manifest } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { waitCovering } from '../../../core/backup/lock-wait.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { groupId, nodeId, wallMs } from '../../../core/machine/units.js';
 import { MAX_EARLIER_EXPIRIES } from '../../../core/partition/earlier-expiries.js';
@@ -73,7 +72,6 @@ interface Case {
 
 const FENCING_GAP = 1_000;
 const SKIP = 100;
-const LEAST_REVISION = 1_000_000;
 
 /** Makes the model against which the store's backups are checked. @param references the reference model of each group, by its id. */
 export function modelOfStore(references: readonly (Reference | undefined)[]): BackupModel {
@@ -107,7 +105,6 @@ function checkBackups(run: BackupRun, references: readonly Reference[], meta: Re
             voters,
             fencingGap: FENCING_GAP,
             skip: SKIP,
-            leastRevision: LEAST_REVISION,
           });
         } catch (error) {
           if (mayBeUnknown && (error as BackupError).outcome === 'ExactCheckpointUnavailable')
@@ -242,7 +239,7 @@ function checkCounters(given: Case, reference: Reference, restored: RestoredPart
   const { group } = reference;
   if (restored.state.removed?.needsLeastToken !== true)
     fail('tokens grow through restores', `group ${group} may give the tokens of an earlier restore again`);
-  if ((restored.state.removed?.leastRevision ?? 0) < LEAST_REVISION)
+  if (restored.state.parameters?.awaitsStart !== true)
     fail('revisions grow through restores', `group ${group} may give the revisions of the old cluster again`);
   for (const name of reference.locks.keys()) {
     const token = stateAt(reference.locks, name, backup.before[group] ?? 0)?.token;
@@ -259,7 +256,7 @@ function checkCounters(given: Case, reference: Reference, restored: RestoredPart
       fail('restored leases only block', `the lock "${name}" has a lease that it did not have`);
     if (lock?.owner && lock.owner.length > 0)
       fail('restored leases only block', `the lock "${name}" has an owner, who may have released it since`);
-    if ((restored.state.clock?.locksFromMs ?? 0) < waitCovering(0, lock?.expiresMs ?? 0))
+    if ((restored.state.clock?.locksFromMs ?? 0) < (lock?.expiresMs ?? 0))
       fail('restored leases only block', `locks are granted within the lease of "${name}"`);
     const last = lock?.fencingToken ?? (restored.state.removed?.firstToken ?? 0) - 1;
     if (token !== undefined && last < token + FENCING_GAP)

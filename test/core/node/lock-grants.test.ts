@@ -28,7 +28,7 @@ it('the tokens of an ephemeral lock grow across a restart', () => {
   expect(answer(node, { ...ACQUIRE, ephemeral: true })).toMatchObject({ fencingToken: TOKENS_PER_TERM });
 });
 
-it('after a restore they begin above the time', () => {
+it('in a cluster that release 0.8.0 has restored, they begin above the time', () => {
   const restored = { ...EMPTY_PARTITION, removed: { ...NOTHING_REMOVED, needsLeastToken: true as const } };
 
   const { removed } = withTokensOf(EMPTY_PARTITION, term(2), restored, wallMs(5_000));
@@ -38,7 +38,12 @@ it('after a restore they begin above the time', () => {
 
 it('a leader gives no token of the next term, and none that is not exact', () => {
   const refusal = (leastToken: number, firstToken: number) =>
-    refusedByTokens({ ...EMPTY_PARTITION, removed: { ...NOTHING_REMOVED, leastToken, firstToken } }, ACQUIRE);
+    refusedByTokens({
+      operation: ACQUIRE,
+      ephemeral: { ...EMPTY_PARTITION, removed: { ...NOTHING_REMOVED, leastToken, firstToken } },
+      replicated: EMPTY_PARTITION,
+      term: term(1),
+    });
 
   expect(refusal(0, TOKENS_PER_TERM - 1)).toBeUndefined();
   expect(refusal(0, TOKENS_PER_TERM)?.reason).toContain('restart');

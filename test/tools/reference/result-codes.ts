@@ -158,6 +158,7 @@ const BACKUPS: Record<BackupOutcome, string> = {
     'Only from `wavetank restore`: the store has backups of several clusters. Give the id of one.',
   CorruptArtifact: 'A file of the backup is damaged.',
   TargetOutsideCoverage: 'The backups do not cover the requested time.',
+  NeedsLockWait: 'The longest lease of the old cluster is unknown, or above an hour. Give `lockWaitMs`.',
   ExactCheckpointUnavailable: 'The state at the requested time is not completely known.',
   UnsupportedFormat: 'This version cannot read the backup.',
 };

@@ -5,7 +5,7 @@ import { BackupError } from '../../../../core/backup/outcome.js';
 import type { BackupJobs } from '../../backups/service.js';
 import { NO_BACKUPS } from '../no-backups.js';
 import { BadRequest } from '../../../adapter/support/problem.js';
-import { INT64, type RequestReader } from '../request-reader.js';
+import { INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 
 export interface BackupBackend {
   readonly backups?: BackupJobs | undefined;
@@ -32,5 +32,7 @@ export function leafIn(reader: RequestReader): string {
 }
 
 export function restoreBackup(service: BackupJobs, reader: RequestReader): ReturnType<BackupJobs['restore']> {
-  return service.restore(leafIn(reader), reader.text('targetDir'), reader.integer('targetTimeMs', INT64, 0));
+  const timeMs = reader.integer('targetTimeMs', INT64, 0);
+  const lockWaitMs = reader.optionalInteger('lockWaitMs', { ...LIFETIME, least: 0 }) ?? undefined;
+  return service.restore(leafIn(reader), reader.text('targetDir'), timeMs, lockWaitMs);
 }

@@ -2,9 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { leastRevisionAbove, revisionOfSeed } from '../../../../core/backup/least-revision.js';
 import { defineEntity } from '../../../../core/index.js';
-import { NOTHING_REMOVED } from '../../../../core/partition/dead/removed.js';
 import type { ApplicationClient } from '../../../../runtime-node/client/index.js';
 import { failureOf } from '../client/support.js';
 import { backedUp, startNode, told, type TestNode } from './backed-up.js';
@@ -200,13 +198,4 @@ it('a restore is refused if the note of earlier restores is damaged', async () =
   await writeFile(join(old.folder, 'store', 'restores.json'), '[{"skipped":"x"}]');
 
   expect(told(await old.rest('restore', { leafBackupId, targetDir: 'one' }))).toContain('restores.json');
-});
-
-it('computers that restore apart agree on a revision, which is above those of the data', () => {
-  const [one, two] = ['one', 'two'].map((seed) => revisionOfSeed(seed, 1_000)) as [number, number];
-  const above = (wanted: number) => leastRevisionAbove({ ...NOTHING_REMOVED, leastRevision: 2e15 }, wanted);
-
-  expect(revisionOfSeed('one', 1_000)).toBe(one);
-  expect(Math.abs(above(one) - above(two))).toBeGreaterThan(1e9);
-  expect(Math.min(above(one), above(two))).toBeGreaterThan(2e15);
 });

@@ -146,6 +146,8 @@ export interface RestoreRequest extends ChainRequest {
   targetDir: string;
   /** The time to restore, in milliseconds since 1970; 0 for the end of the chain. @default 0 */
   targetTimeMs?: number;
+  /** How long the restored node grants no lock, in milliseconds. By default it waits for the longest lease that the backups know. */
+  lockWaitMs?: number;
 }
 
 export interface DryRunQuery {

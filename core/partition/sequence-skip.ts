@@ -1,0 +1,49 @@
+/**
+ * After a restore or a recovery, a sequence skips the values that other clusters may have handed out.
+ *
+ * A fixed skip covers the old cluster. It cannot cover another cluster that was made from the same data, which has skipped as far. So
+ * a sequence also skips values for each millisecond from its creation to the start of the new cluster. It counts from the creation,
+ * because the other cluster may have been made from an older backup or folder, and has then skipped more.
+ *
+ * The start time is known only from the log, and most sequences are on the disk then. So each one skips when it is next used.
+ */
+
+import { mapGet } from '../collections/ordered-map.js';
+import type { Contents } from './contents.js';
+import { roomIn, valueAfter } from './sequence-block.js';
+import type { SequenceEntry } from './sequence-entry.js';
+import { COUNTS_PER_MS } from './start-floors.js';
+
+export const DEFAULT_SKIP = 1_000_000;
+/** Even thousands of such skips keep a sequence below 2^53. */
+export const MAX_SKIP = 1e12;
+/** A sequence with few values skips more slowly, so that they last for 100 years. */
+const LIFETIME_MS = 100 * 365 * 86_400_000;
+
+/** The sequence, with the values skipped that it owes for the time before the cluster's start. */
+export function sequenceIn({ sequences, parameters }: Contents, name: string): SequenceEntry | undefined {
+  const entry = mapGet(sequences, name);
+  return entry !== undefined && parameters?.skipsByTime === true
+    ? skipTime(entry, parameters.startedMs ?? 0)
+    : entry;
+}
+
+/** Skips the values for the time up to `untilMs`, as far as it has not done so. */
+export function skipTime(entry: SequenceEntry, untilMs: number): SequenceEntry {
+  const { record, skippedUntilMs = record.createdAt.wall } = entry;
+  if (untilMs <= skippedUntilMs) return entry;
+  const perMs = Math.min(
+    COUNTS_PER_MS,
+    roomIn({ ...record, currentValue: record.initialValue }) / LIFETIME_MS,
+  );
+  return { ...skipValues(entry, Math.floor(perMs * (untilMs - skippedUntilMs))), skippedUntilMs: untilMs };
+}
+
+/** A sequence stops at its maximum. */
+export function skipValues(entry: SequenceEntry, count: number): SequenceEntry {
+  if (count === 0) return entry;
+  const { record } = entry;
+  const currentValue = valueAfter(record.currentValue, record.increment, Math.min(count, roomIn(record)));
+  // Raise the revision, so that a block of values that was reserved for the old revision cannot be used.
+  return { ...entry, record: { ...record, currentValue, revision: record.revision + 1 } };
+}
