@@ -220,6 +220,12 @@ function recoveredValues({ generation, superseded, image }: RecoveredGroup): Gro
   };
 }
 
+/** Whether the records are those of a restore or a recovery, and their cluster has written nothing to them yet. */
+export function awaitsFirstStart(stored: Boot<Stored>['stored']): boolean {
+  const { entries = [], snapshot } = recoverGroups(stored).get(META_GROUP)?.image ?? {};
+  return snapshot?.state.parameters?.awaitsStart === true && entries.length === 0;
+}
+
 /** The newest roster in a node's records, committed or not. */
 export function storedRoster(stored: Boot<Stored>['stored']): Roster | undefined {
   const { entries = [], snapshot } = recoverGroups(stored).get(META_GROUP)?.image ?? {};

@@ -16,3 +16,9 @@ export function storedMembers(stored: readonly StoredRecord<Stored>[]): readonly
   });
   return [...(snapshot?.state.roster ?? []), ...added];
 }
+
+/** Whether the records have the first state of a cluster, as a restore or a recovery writes it, and no entry after it. */
+export function hasOnlyFirstState(stored: readonly StoredRecord<Stored>[]): boolean {
+  const { snapshot, entries } = restoreOwnRecords(stored).image;
+  return snapshot?.term === 0 && entries.length === 0;
+}

@@ -5,7 +5,7 @@
 
 import { withDamagedChunks } from '../../core/actors/background-writer/journal.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
-import { storedRoster } from '../../core/node/restore.js';
+import { awaitsFirstStart, storedRoster } from '../../core/node/restore.js';
 import type { NodeState } from '../../core/node/state.js';
 import { whyNotStart } from '../../core/raft/founders.js';
 import { nodeOfMember } from '../../core/placement/member-id.js';
@@ -16,6 +16,7 @@ import { sourceFor } from '../service/modules/trace-source.js';
 import { openRecorder, type Recorder } from '../adapter/recorder/recorder.js';
 import type { Security } from '../service/security/security.js';
 import type { ScrubbedData } from '../adapter/storage/open-data.js';
+import { refuseOtherVoters } from '../adapter/support/new-voters.js';
 import type { Log } from '../adapter/support/log.js';
 import { isLittleMemory, memoryLimit } from '../adapter/support/memory-limit.js';
 import type { OpenParts } from '../adapter/support/open-parts.js';
@@ -58,6 +59,8 @@ export async function openServerData(
     },
     parts,
   );
+  const voters = { named: asked.voters, stored: storage.identity.voters };
+  refuseOtherVoters(options.dataFolder, voters, () => !awaitsFirstStart(withDamagedChunks(stored)));
   const upgrade = nodeUpgrade(storage.clusterVersion, stored, log);
   const nodeOptions = {
     ...nodeOptionsOf(options, storage.identity.voters, supervisor),

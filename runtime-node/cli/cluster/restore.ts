@@ -5,10 +5,14 @@ import { Command, Option } from 'commander';
 import { leafOf, manifestsIn } from '../../../core/backup/catalog.js';
 import { chooseChain } from '../../../core/backup/choose-chain.js';
 import { underPrefixes, type UnknownKeys } from '../../../core/backup/restore.js';
+import { nodesInWords } from '../../../core/machine/listed.js';
 import { MAX_MEMBERS } from '../../../core/placement/roster.js';
+import { MAX_NODE } from '../../../core/replicated/limits.js';
+import { formatAddress, type Address } from '../../adapter/support/address.js';
 import type { Restored, RestoreRequest } from '../../store/backups/restore.js';
 import type { RestoredService } from '../../store/replicated/restore.js';
 import { moment } from '../data/key-value.js';
+import { peerList } from '../shared/addresses.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { addFlags } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
@@ -22,6 +26,7 @@ import { shellLine } from './up-plan.js';
 interface Flags extends StoreFlags {
   readonly to: string;
   readonly nodes: number;
+  readonly peers?: ReadonlyMap<number, Address>;
   readonly at?: Date;
   readonly cluster?: string;
   readonly id?: number;
@@ -41,7 +46,17 @@ export function restoreCommand(): Command {
     .description('write the data folders of a new cluster from a backup')
     .argument('[id]', 'the backup (default: the newest, or the one that covers --at)', backupId)
     .requiredOption('--to <folder>', 'a new or empty folder; it gets node-1, node-2 …')
-    .option('--nodes <number>', 'how many nodes the new cluster has', wholeNumber('--nodes', 1), 3)
+    .option(
+      '--nodes <number>',
+      'how many nodes the new cluster has; their ids are 1, 2 …',
+      wholeNumber('--nodes', 1),
+      3,
+    )
+    .addOption(
+      new Option('--peers <list>', 'in place of --nodes: the nodes of the new cluster, as `serve` gets them')
+        .argParser(peerList('--peers'))
+        .conflicts('nodes'),
+    )
     .option('--at <time>', 'the state at this time: an ISO date, or milliseconds since 1970', (text) =>
       moment(text, '--at'),
     )
@@ -77,7 +92,8 @@ Exit codes: 0 restored, 1 refused or failed (--to is as it was), 2 bad arguments
 
 Examples:
   wavetank restore --backup-store backups --to restored
-  wavetank restore --backup-store s3://backups/wavetank --to restored --nodes 5 --at 2026-11-21T20:00:00Z`,
+  wavetank restore --backup-store s3://backups/wavetank --to restored --nodes 5 --at 2026-11-21T20:00:00Z
+  wavetank restore --backup-store backups --to restored --peers "1=10.0.0.1:2075,3=10.0.0.3:2075,4=10.0.0.4:2075"`,
     )
     .action((id: string | undefined, flags: Flags, own: Command) =>
       reportingRefusals(flags.json, () => run(id, flags, own)),
@@ -111,6 +127,11 @@ async function run(id: string | undefined, flags: Flags, command: Command): Prom
     const chain = chooseChain(catalog, id, request.timeMs, isoTime, listCommand);
     const leaf = leafOf(chain);
     const { service } = leaf;
+    if (service !== undefined && Math.max(...request.voters) > MAX_NODE)
+      refuseArguments(
+        command,
+        `the nodes of a replicated service have ids from 1 to ${MAX_NODE}: change --peers.`,
+      );
     const restored =
       service === undefined
         ? await restore(store, { ...request, catalog, chain }, stopping.signal)
@@ -125,20 +146,31 @@ async function run(id: string | undefined, flags: Flags, command: Command): Prom
 }
 
 function requestOf(flags: Flags, command: Command): Omit<RestoreRequest, 'catalog' | 'chain'> {
-  const { to: target, nodes, at, cluster, id: node, restoreToken: token, fencingGap } = flags;
+  const { to: target, nodes, peers, at, cluster, id: node, restoreToken: token, fencingGap } = flags;
   const refuse = (message: string): never => refuseArguments(command, message);
   if (target.trim() === '') refuse('--to is blank: give a new or an empty folder.');
   if (cluster?.trim() === '') refuse('--cluster is blank: give a name, or leave it out.');
   if (nodes > MAX_MEMBERS) refuse(`--nodes is ${nodes}, but a cluster has at most ${MAX_MEMBERS} members.`);
   if (fencingGap > MAX_FENCING_GAP) refuse(`--fencing-gap is at most ${MAX_FENCING_GAP}.`);
-  if (node !== undefined && node > nodes)
-    refuse(`--id is ${node}, but the nodes are 1 to ${nodes}: raise --nodes.`);
+  if (peers !== undefined && peers.size > MAX_MEMBERS)
+    refuse(`--peers names ${peers.size} nodes, but a cluster has at most ${MAX_MEMBERS} members.`);
+  const voters = votersOf(flags);
+  if (node !== undefined && !voters.includes(node))
+    refuse(
+      `--id is ${node}, but the new cluster has ${nodesInWords(voters)}. Name all its nodes with --peers, as for \`serve\`.`,
+    );
   if ((node === undefined) !== (token === undefined || token === ''))
     refuse('--id and --restore-token go together: the token makes the folders of all computers one cluster.');
-  const voters = Array.from({ length: nodes }, (_, i) => i + 1);
   const only = node === undefined || token === undefined ? undefined : { node, token };
   const { skip, lockWait: lockWaitMs, unknownKeys } = flags;
   return { target, voters, timeMs: at?.getTime(), cluster, only, fencingGap, skip, lockWaitMs, unknownKeys };
+}
+
+/** In ascending order. */
+function votersOf({ nodes, peers }: Flags): readonly number[] {
+  return peers === undefined
+    ? Array.from({ length: nodes }, (_, i) => i + 1)
+    : [...peers.keys()].sort((a, b) => a - b);
 }
 
 function describe(restored: Restored, id: string, flags: Flags): string {
@@ -176,14 +208,31 @@ function describeService(
 }
 
 /** @param same the arguments that all nodes need. */
-function howToStart(same: readonly string[], { to, nodes, id: node }: Flags): readonly string[] {
-  const peers = Array.from({ length: nodes }, (_, i) => `${i + 1}=HOST:PORT`).join(',');
-  const data = node === undefined ? `${to.replace(/\/$/, '')}/node-1` : to;
-  const serve = shellLine(['serve', '--id', `${node ?? 1}`, '--data', data, ...same, '--peers', peers]);
+function howToStart(same: readonly string[], flags: Flags): readonly string[] {
+  const { to, nodes, id: node } = flags;
+  const voters = votersOf(flags);
+  const addressOf = (id: number): string => {
+    const address = flags.peers?.get(id);
+    return address === undefined ? 'HOST:PORT' : formatAddress(address);
+  };
+  const peers = voters.map((id) => `${id}=${addressOf(id)}`).join(',');
+  const data = node === undefined ? `${to.replace(/\/$/, '')}/node-${voters[0]}` : to;
+  const serve = shellLine([
+    'serve',
+    '--id',
+    `${node ?? voters[0]}`,
+    '--data',
+    data,
+    ...same,
+    '--peers',
+    peers,
+  ]);
   const up = shellLine(['up', '--data', to, '--nodes', `${nodes}`, ...same]);
   return [
     'A backup has no flags. Add those of the old cluster to any command below, above all --certs and --access-file.',
-    ...(node === undefined && nodes % 2 === 1 ? ['Start the cluster on this computer:', `  ${up}`] : []),
+    ...(node === undefined && flags.peers === undefined && nodes % 2 === 1
+      ? ['Start the cluster on this computer:', `  ${up}`]
+      : []),
     node === undefined
       ? 'To run it elsewhere, move each folder to its computer, and start its node with --client:'
       : 'Start the node with --client:',

@@ -21,7 +21,7 @@ import {
 import { isPartKey } from '../../../core/replicated/records.js';
 import { stayingNodes, type RosterMember } from '../../../core/replicated/roster.js';
 import type { ReplicatedState, Tuning } from '../../../core/replicated/state.js';
-import { storedMembers } from '../../../core/replicated/stored-members.js';
+import { hasOnlyFirstState, storedMembers } from '../../../core/replicated/stored-members.js';
 import { longWaitMsOf } from '../../../core/replicated/watches.js';
 import { APPEND_FALLBACK_MS, MIN_APPEND_FALLBACK_MS } from '../../../core/raft/defaults.js';
 import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
@@ -67,6 +67,8 @@ export interface Hosting extends MachineRoutes {
   machineAt(clusterVersion: ClusterVersion): Machine<unknown, unknown, unknown, unknown, unknown>;
   /** Whether that machine expects each list of `durableFields` in one record. */
   readonly hasWholeLists?: boolean;
+  /** For a machine that `restore` knows: whether its cluster has written nothing to the records yet. */
+  hasOnlyFirstState?(stored: readonly StoredRecord<unknown>[]): boolean;
   /** For a machine whose members change: those that its records name. */
   membersIn?(stored: readonly StoredRecord<unknown>[]): readonly KnownMember[];
   readonly isState?: (key: string) => boolean;
@@ -238,6 +240,7 @@ export function replicatedHosting(
     whyNotStart: ({ replica }: ReplicatedState) =>
       whyNotStart(node, founders.length, stayingNodes(replica?.roster ?? []).length),
     membersIn: storedMembers,
+    hasOnlyFirstState,
     problemWith: problemWithRequest,
     withCaller: (request: object, caller) =>
       'command' in request || 'commands' in request ? { ...request, caller } : request,

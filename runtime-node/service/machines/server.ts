@@ -21,6 +21,7 @@ import { openSecurity } from '../security/security.js';
 import { openScrubbedData } from '../../adapter/storage/open-data.js';
 import { formatAddress, type Address } from '../../adapter/support/address.js';
 import { startParts } from '../../adapter/support/open-parts.js';
+import { refuseOtherVoters } from '../../adapter/support/new-voters.js';
 import { StartRefused } from '../../adapter/support/start-refused.js';
 import { packageVersion } from '../../adapter/support/version.js';
 import { openTransport } from '../../adapter/transport/transport.js';
@@ -153,6 +154,8 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
       'nothing',
     );
     parts.add('storage', () => storage.close());
+    const hasRun = (): boolean => hosting.hasOnlyFirstState?.(stored) !== true;
+    refuseOtherVoters(options.dataFolder, { named: voters, stored: storage.identity.voters }, hasRun);
     const clusterVersion = storage.clusterVersion ?? CLUSTER_VERSION;
     const hasWholeLists = hosting.hasWholeLists === true;
     const recorder =

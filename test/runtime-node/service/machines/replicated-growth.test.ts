@@ -113,6 +113,20 @@ it('a node takes a backup that `wavetank restore` restores', async () => {
   await expect(again.backup()).rejects.toThrow('start it with { backups');
 });
 
+it('a restored node refuses --peers that lack a voter of its folder', async () => {
+  const { options } = await optionsOfTest();
+  const store = join(options.dataFolder, '../backups');
+  const restored = join(options.dataFolder, '../restored');
+  await using node = await startReplicated(system, { ...options, backups: { store } });
+  await node.backup();
+  await node.close();
+  await run(['restore', '--backup-store', store, '--to', restored, '--cluster', 'new', '--nodes', '2']);
+
+  await expect(
+    startReplicated(system, { ...options, cluster: 'new', dataFolder: join(restored, 'node-1') }),
+  ).rejects.toThrow('a cluster of nodes 1 and 2, but --peers names node 1');
+});
+
 it('without a majority, a backup ends after the timeout of its call or of its node', async () => {
   const { options } = await optionsOfTest();
   const peers = new Map((await freePorts(3)).map((port, i) => [i + 1, { host: '127.0.0.1', port }]));
