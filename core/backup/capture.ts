@@ -12,6 +12,7 @@ import { hasRemovedAfter } from '../partition/dead/removed.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import type { LockEntry } from '../partition/lock-entry.js';
 import { isPlaceholder, revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
+import { withOwedSkip } from '../partition/sequence-skip.js';
 import { isReference } from '../partition/value-reference.js';
 import { CLUSTER_VERSIONS, hasFeature, versionInUse } from '../versions/cluster-version.js';
 import type { KeyChange } from '../watches/change.js';
@@ -241,6 +242,7 @@ function* longestHeldLease({ layout, after }: Images): Task<number> {
 
 /** Captures all sequences, even in an incremental backup, because a deleted sequence leaves no trace. */
 function* captureSequences({ images, before, after, writer }: Capture): Task<void> {
+  const partition = partitionOf(images.after, after.group);
   const earlier = openCursor(before, STORED_SEQUENCES, '');
   const later = openCursor(after, STORED_SEQUENCES, '');
   let hasEarlier = yield* nextEntry(earlier);
@@ -253,7 +255,8 @@ function* captureSequences({ images, before, after, writer }: Capture): Task<voi
       isInEarlier ? earlier.value : undefined,
       isInLater ? later.value : undefined,
     );
-    if (entry !== undefined) yield* writeRecord(writer, { type: 'Sequence', entry });
+    if (entry !== undefined)
+      yield* writeRecord(writer, { type: 'Sequence', entry: withOwedSkip(partition, entry) });
     if (isInEarlier) hasEarlier = yield* nextEntry(earlier);
     if (isInLater) hasLater = yield* nextEntry(later);
   }

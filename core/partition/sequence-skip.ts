@@ -21,11 +21,13 @@ export const MAX_SKIP = 1e12;
 const LIFETIME_MS = 100 * 365 * 86_400_000;
 
 /** The sequence, with the values skipped that it owes for the time before the cluster's start. */
-export function sequenceIn({ sequences, parameters }: Contents, name: string): SequenceEntry | undefined {
-  const entry = mapGet(sequences, name);
-  return entry !== undefined && parameters?.skipsByTime === true
-    ? skipTime(entry, parameters.startedMs ?? 0)
-    : entry;
+export function sequenceIn(contents: Contents, name: string): SequenceEntry | undefined {
+  const entry = mapGet(contents.sequences, name);
+  return entry && withOwedSkip(contents, entry);
+}
+
+export function withOwedSkip({ parameters }: Contents, entry: SequenceEntry): SequenceEntry {
+  return parameters?.skipsByTime === true ? skipTime(entry, parameters.startedMs ?? 0) : entry;
 }
 
 /** Skips the values for the time up to `untilMs`, as far as it has not done so. */

@@ -8,7 +8,7 @@ import { longestOf, withUnknownOwner } from '../partition/locks.js';
 import { mapForEach, mapSet } from '../collections/ordered-map.js';
 import type { PartitionState } from '../partition/partition.js';
 import { roomIn } from '../partition/sequence-block.js';
-import { DEFAULT_SKIP, skipTime, skipValues } from '../partition/sequence-skip.js';
+import { DEFAULT_SKIP, skipTime, skipValues, withOwedSkip } from '../partition/sequence-skip.js';
 import { LOCKS, SEQUENCES } from '../partition/paging/paged-maps.js';
 import { withPages, type Reading, type Replayed } from './replay.js';
 
@@ -61,10 +61,11 @@ export function withoutOwners(state: PartitionState): PartitionState {
 export function skipSequences(state: PartitionState, skip: number | undefined): Skipped {
   let { sequences } = state;
   const report: SkippedSequence[] = [];
-  mapForEach(state.sequences, (name, entry) => {
+  mapForEach(state.sequences, (name, stored) => {
+    const entry = withOwedSkip(state, stored);
     const skipped = skipValues(entry, skip ?? DEFAULT_SKIP);
+    if (skipped !== stored) sequences = mapSet(sequences, name, skipped);
     if (skipped === entry) return;
-    sequences = mapSet(sequences, name, skipped);
     const { record } = skip === undefined ? skipTime(skipped, state.lastModified.wall) : skipped;
     const from = entry.record.currentValue;
     report.push({ name, from, to: record.currentValue, isExhausted: roomIn(record) === 0 });

@@ -71,7 +71,8 @@ export function recoverReplica(
     uncheckedEntities: [],
     sequences: [],
   };
-  return { replica, index: log.lastIndex, report };
+  const term = Math.max(...survivors.map(({ raft }) => raft.term));
+  return { replica, index: log.lastIndex, term, report };
 }
 
 function survivorOf(folder: Folder<Stored>): Survivor {

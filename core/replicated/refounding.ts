@@ -14,6 +14,8 @@ export interface ReplicaAt {
   readonly replica: Replica;
   /** The last entry that it has applied. The new log continues there, because sessions refer to indexes. */
   readonly index: number;
+  /** The highest term that the old folders know. A backup has none. */
+  readonly term?: number;
 }
 
 export interface Refounding {
@@ -50,8 +52,9 @@ export function ownRecord(plan: Refounding, node: number): Change {
  * The term from which a node continues: the time in milliseconds. Users take terms as fencing tokens, and no cluster from the same
  * data has had an election in every millisecond. Nodes may begin with different terms, because Raft continues from the highest.
  */
-export function firstTermRecord(wallMs: number): Change {
-  return put({ type: 'Vote', term: term(wallMs), vote: NO_NODE });
+export function firstTermRecord(wallMs: number, { replica, term: known = 0 }: ReplicaAt): Change {
+  // This computer's clock may be behind the data.
+  return put({ type: 'Vote', term: term(Math.max(wallMs, replica.now, known)), vote: NO_NODE });
 }
 
 export function clusterIdOf(plan: Refounding): number {

@@ -30,6 +30,6 @@ export function writeReplicatedFolders(
       await Promise.all(folders.map((folder) => folder.write([change])));
     }
     for (const folder of folders)
-      await folder.write([firstTermRecord(Date.now()), ownRecord(plan, folder.node)]);
+      await folder.write([firstTermRecord(Date.now(), state), ownRecord(plan, folder.node)]);
   });
 }
