@@ -119,7 +119,7 @@ describe('a part whose digest is right', () => {
         ] as const;
 
         const told = refusalOf(() =>
-          restoreAndStart(files, { chain, timeMs: 10, voters: [nodeId(1)], fencingGap: 0 }),
+          restoreAndStart(files, { chain, timeMs: 10, voters: [nodeId(1)], lockWaitMs: 0 }),
         );
 
         expect(told).toMatch(/^(nothing|Corrupt|ExactCheckpointUnavailable)/);

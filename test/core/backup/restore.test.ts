@@ -25,6 +25,7 @@ function restorer(
       timeMs,
       voters: [nodeId(1)],
       fencingGap: 1_000,
+      lockWaitMs: 0,
       unknownKeys,
     }).partitions.get(groupId(1)) as RestoredPartition;
 }

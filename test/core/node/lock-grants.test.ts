@@ -1,6 +1,12 @@
 import { expect, it } from 'vitest';
 
-import { refusedByTokens, TOKENS_PER_TERM, withTokensOf } from '../../../core/actors/ephemeral-tokens.js';
+import {
+  refusedByTokens,
+  TOKENS_PER_RESERVATION,
+  TOKENS_PER_TERM,
+  tokensToReserve,
+  withTokensOf,
+} from '../../../core/actors/ephemeral-tokens.js';
 import { LockCode, type ClientAnswer, type Operation } from '../../../core/index.js';
 import { term, wallMs } from '../../../core/machine/units.js';
 import { NOTHING_REMOVED } from '../../../core/partition/dead/removed.js';
@@ -48,4 +54,26 @@ it('a leader gives no token of the next term, and none that is not exact', () =>
   expect(refusal(0, TOKENS_PER_TERM - 1)).toBeUndefined();
   expect(refusal(0, TOKENS_PER_TERM)?.reason).toContain('restart');
   expect(refusal(2 ** 53, 0)?.outcome.code).toBe(LockCode.errored);
+});
+
+it('after a restore, a leader gives only reserved tokens, and the next leader begins above them', () => {
+  const span = TOKENS_PER_RESERVATION;
+  const replicated = (reservedTokens: number) => ({
+    ...EMPTY_PARTITION,
+    parameters: { startedMs: 1, reservedTokens },
+  });
+  const grant = (firstToken: number, reservedTokens: number) => ({
+    operation: ACQUIRE,
+    ephemeral: { ...EMPTY_PARTITION, removed: { ...NOTHING_REMOVED, firstToken } },
+    replicated: replicated(reservedTokens),
+    term: term(1),
+  });
+
+  expect(tokensToReserve(grant(span / 2 - 1, 0))).toBe(0);
+  expect(tokensToReserve(grant(span / 2, 0))).toBe(span);
+  expect(refusedByTokens(grant(span, 0))?.outcome.code).toBe(LockCode.mustRetry);
+  expect(refusedByTokens(grant(2 * span - 1, span))).toBeUndefined();
+  expect(withTokensOf(EMPTY_PARTITION, term(2), replicated(span), wallMs(0)).removed?.leastToken).toBe(
+    2 * span,
+  );
 });

@@ -23,12 +23,13 @@ function refound(
   state: ReturnType<typeof recover>,
   nodes: readonly number[],
   voters = [1, 2, 3],
+  nowMs = NOW_MS,
 ) {
   const plan = { seed: 'new', voters };
   for (const node of nodes) {
     const changes = [
       ...sharedRecords(state, plan),
-      firstTermRecord(NOW_MS + node),
+      firstTermRecord(nowMs + node, state),
       ownRecord(plan, node),
     ].filter((each) => each.type === 'Put');
     cluster.disks.set(node, new Map(changes.map(({ key, value }) => [key, value])));
@@ -88,6 +89,22 @@ it('keeps the key of an open call, and gives new calls other keys than any clust
 
   expect(keys.map(([first]) => first)).toEqual([open, open, open]);
   expect(new Set(keys.flat()).size).toBe(4);
+});
+
+it('gives higher terms after a second recovery of a folder, and after one on a computer whose clock is behind', () => {
+  const cluster = handCluster(map, {}, 1);
+  const termAfter = (state: ReturnType<typeof recover>, nowMs: number): number => {
+    refound(cluster, state, [1], [1], nowMs);
+    return cluster.state(1).raft.term;
+  };
+  const original = recover([folderOf(cluster.disks, 1)]);
+
+  const first = termAfter(original, NOW_MS);
+  const second = termAfter(original, NOW_MS + 5_000);
+  const third = termAfter(recover([folderOf(cluster.disks, 1)]), NOW_MS - 60_000);
+
+  expect(second).toBeGreaterThan(first);
+  expect(third).toBeGreaterThan(second);
 });
 
 it('does not count an older copy for a majority', () => {

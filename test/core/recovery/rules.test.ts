@@ -11,7 +11,7 @@ import { bestLog } from '../../../core/recovery/best-log.js';
 import { brokenEntryOf } from '../../../core/recovery/broken-entry.js';
 import { withFloorOf } from '../../../core/recovery/meta-group.js';
 import { nodeId } from '../../../core/machine/units.js';
-import { planRecovery, statesOf } from '../../../core/recovery/plan.js';
+import { planRecovery, statesOf, type RecoveryOptions } from '../../../core/recovery/plan.js';
 import { replay } from '../../../core/recovery/replay.js';
 import { survivorsOf, type Folder } from '../../../core/recovery/survivors.js';
 import { judgeTransactions } from '../../../core/recovery/transactions.js';
@@ -239,51 +239,70 @@ describe('a one-round commit', () => {
   });
 });
 
-describe('fencing tokens and sequences', () => {
+describe.each([
+  ['a minority', [1]],
+  // The same folders may have been recovered before.
+  ['a majority', [1, 3]],
+])('locks and sequences, with the folders of %s', (_, nodes) => {
+  const acquire = { type: 'AcquireLock', resource: 'l', owner: utf8Bytes('o'), expiresMs: 1_000 };
   const lines = [
-    { type: 'AcquireLock', resource: 'l', owner: utf8Bytes('o'), expiresMs: 1_000 },
+    { ...acquire, parameters: { longestLeaseMs: 5_000 } },
     { type: 'CreateSequence', name: 'small', initialValue: 0, increment: 2, maxValue: 11 },
     { type: 'CreateSequence', name: 'wide', initialValue: 5, increment: 3 },
   ];
+  const planOf = (options: Partial<RecoveryOptions>, log: Line[] = lines) => {
+    const folders = nodes.map((node) => folder(node, { 1: { lines: log } }));
+    const plan = perform(planRecovery(folders, { tuning, isAtomic: false, ...options }));
+    return { report: plan.report, states: statesOf(plan, [nodeId(1)]).map(({ state }) => state) };
+  };
+  const ownerAfter = (options: Partial<RecoveryOptions>) =>
+    mapGet((planOf(options).states[1] ?? EMPTY_PARTITION).locks, 'l')?.owner;
 
-  it('skip the margin without a majority, but not beyond a maximum', () => {
-    expect(recover([folder(1, { 1: { lines } })]).report).toMatchObject({
-      locks: [{ name: 'l', from: 0, to: 1_000 }],
-      sequences: [
-        { name: 'small', from: 0, to: 10, isExhausted: true },
-        { name: 'wide', from: 5, to: 3_005, isExhausted: false },
-      ],
-    });
+  it('a sequence skips the given values, but not beyond its maximum', () => {
+    expect(planOf({ skip: 1_000 }).report.sequences).toEqual([
+      { name: 'small', from: 0, to: 10, isExhausted: true },
+      { name: 'wide', from: 5, to: 3_005, isExhausted: false },
+    ]);
+    expect(planOf({ skip: 0 }).report.sequences).toEqual([]);
   });
 
-  it('no lock is granted for the longest lease without a majority, and revisions jump in any case', () => {
-    const plan = (...nodes: number[]) => {
-      const folders = nodes.map((node) => folder(node, { 1: { lines } }));
-      const options = { tuning, skip: 0, isAtomic: false, leastRevision: 5_000 };
-      return statesOf(perform(planRecovery(folders, options)), [nodeId(1)]).slice(1);
-    };
+  it('all partitions take their counters from the first start, and sequences too unless a skip is given', () => {
+    const ofData = { awaitsStart: true, longestLeaseMs: 5_000, skipsByTime: true };
 
-    expect(plan(1).map(({ state }) => state.clock?.locksFromMs)).toEqual([1_000, 1_000]);
-    expect(plan(1, 3)[0]?.state.clock).toBeUndefined();
-    expect(plan(1, 3).map(({ state }) => state.removed?.leastRevision)).toEqual([5_000, 5_000]);
+    expect(planOf({}).states.map(({ parameters }) => parameters)).toEqual([
+      { awaitsStart: true },
+      ofData,
+      ofData,
+    ]);
+    expect(planOf({ skip: 7 }).states[1]?.parameters).not.toHaveProperty('skipsByTime');
   });
 
-  it('a lease loses its owner without a majority, and only then', () => {
-    const lockAfter = (...nodes: number[]) => {
-      const folders = nodes.map((node) => folder(node, { 1: { lines } }));
-      const plan = perform(planRecovery(folders, { tuning, skip: 0, isAtomic: false }));
-      return mapGet((statesOf(plan, [nodeId(1)])[1]?.state ?? EMPTY_PARTITION).locks, 'l');
-    };
-
-    expect(lockAfter(1)).toMatchObject({ owner: new Uint8Array(0), expiresMs: 1_000 });
-    expect(lockAfter(1, 3)).toMatchObject({ owner: utf8Bytes('o'), expiresMs: 1_000 });
+  it('no partition grants a lock within the longest lease that was ever asked for', () => {
+    expect(planOf({}).states.map(({ clock }) => clock?.locksFromMs)).toEqual([undefined, 5_000, 5_000]);
   });
 
-  it('stay as they are with a majority', () => {
-    const { report } = recover([folder(1, { 1: { lines } }), folder(3, { 1: { lines } })]);
-
-    expect(report).toMatchObject({ locks: [], sequences: [] });
+  it('the operator must give the wait for the locks of an earlier release', () => {
+    expect(planOf({}, [acquire]).report.needsLockWait).toContain('--lock-wait');
+    expect(planOf({ lockWaitMs: 9 }, [acquire]).report).not.toHaveProperty('needsLockWait');
   });
+
+  it('a lease loses its owner, unless the log is complete and the operator wants no wait', () => {
+    expect(ownerAfter({})).toEqual(new Uint8Array(0));
+    expect(ownerAfter({ lockWaitMs: 0 })).toEqual(nodes.length > 1 ? utf8Bytes('o') : new Uint8Array(0));
+  });
+});
+
+it('a log is replayed with the retry window that it has set, and not with the given one', () => {
+  // Each command has the basis 0, so a window of 2 refuses the third.
+  const textAfter = (ofLog: number, given: number) => {
+    const lines = [{ ...set('k', '1'), parameters: { retryWindow: ofLog } }, set('k', '2'), set('k', '3')];
+    const log = bestLog(groupId(1), survivorsOf([folder(1, { 1: { lines } })]));
+    const { state } = perform(replay(log, logIndex(3), { ...tuning, retryWindow: given }));
+    return mapGet(state.keys, 'k')?.value;
+  };
+
+  expect(textAfter(2, 1_000)).toEqual(utf8Bytes('2'));
+  expect(textAfter(1_000, 2)).toEqual(utf8Bytes('3'));
 });
 
 describe('of group 0', () => {

@@ -10,7 +10,7 @@ import { survivorsOf, type Folder } from '../../../core/recovery/survivors.js';
 import { encodeCommand } from '../../../core/wire/operations/command.js';
 import { perform } from './simulated-disks.js';
 
-/** An operation, a payload, or a configuration; in term 1 unless it says so. */
+/** An operation with its `parameters`, a payload, or a configuration; in term 1 unless it says so. */
 export type Line = Record<string, unknown> & { term?: number; config?: unknown };
 interface Log {
   lines: Line[];
@@ -26,10 +26,16 @@ export function folder(
   rest: Partial<Folder> = {},
 ): Folder {
   const stored: unknown[] = Object.entries(logs).flatMap(([group, { lines, commit = 0 }]) => {
-    const entries = lines.map(({ term = 1, config, ...operation }, i) => {
+    const entries = lines.map(({ term = 1, config, parameters, ...operation }, i) => {
       if ('payload' in operation) return { term, ...operation };
       if (config !== undefined) return { term, payload: new Uint8Array(), config };
-      const command = { requestId: `r${term}-${i}`, basis: 0, stampedAt: stamp(100 + i), operation };
+      const command = {
+        requestId: `r${term}-${i}`,
+        basis: 0,
+        stampedAt: stamp(100 + i),
+        operation,
+        parameters,
+      };
       return { term, payload: encodeCommand(command as unknown as Command) };
     });
     const prefix = `group/${group.padStart(8, '0')}`;

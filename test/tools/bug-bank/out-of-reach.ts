@@ -26,6 +26,11 @@ export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'leaders-oscillate',
   'leaders-spread-in-vain',
   'backup-on-abandoned-parent',
+  'restore-grants-ephemeral-locks',
+  'restored-terms-outrun-the-time',
+  'second-restore-repeats-sequences',
+  'log-replayed-with-own-window',
+  'grown-window-trusted',
   'burst-of-scripts-in-sessions',
 ];
 

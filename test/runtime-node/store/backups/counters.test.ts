@@ -22,8 +22,17 @@ async function backUp(node: TestNode): Promise<string> {
 }
 
 /** The restored node uses the same backup store. */
-async function restore(node: TestNode, leafBackupId: string, name: string): Promise<TestNode> {
-  const { body } = await node.rest<{ targetDir: string }>('restore', { leafBackupId, targetDir: name });
+async function restore(
+  node: TestNode,
+  leafBackupId: string,
+  name: string,
+  lockWaitMs?: number,
+): Promise<TestNode> {
+  const { body } = await node.rest<{ targetDir: string }>('restore', {
+    leafBackupId,
+    targetDir: name,
+    lockWaitMs,
+  });
   const backups = { store: join(node.folder, 'store'), restoreRoot: join(node.folder, 'restores') };
   return startNode(node.folder, { dataFolder: body.targetDir, backups, ...OPTIONS });
 }
@@ -43,8 +52,7 @@ describe('after a restore', () => {
     const given = [await use(old)];
     for (const name of ['one', 'two']) given.push(await use(await restore(old, id, name)));
 
-    expect(given.map(([value]) => value)).toEqual([1, 1_000_001, 2_000_001]);
-    for (const place of [1, 2]) {
+    for (const place of [0, 1, 2]) {
       const [before = 0, first = 0, second = 0] = given.map((each) => each[place]);
       expect([first > before, second > first]).toEqual([true, true]);
     }
@@ -127,33 +135,58 @@ describe('after a restore', () => {
     );
   });
 
-  it('no lock is granted within the longest lease, and a lease of a year holds only its own lock', async () => {
+  it.each([false, true])(
+    'no lock is granted within a lease that was released before the backup (ephemeral: %s)',
+    async (ephemeral) => {
+      const old = await backedUp();
+      await (await old.client.locks.acquireOrThrow('nightly', { expiresMs: 1_800_000, ephemeral })).release();
+      const first = await restore(old, await backUp(old), 'one');
+      const second = await restore(first, await backUp(first), 'two');
+
+      for (const { locks } of [first.client, second.client]) {
+        for (const options of [{}, { ephemeral: true }]) {
+          const { isAcquired, reason } = await locks.acquire('other', { expiresMs: 1_000, ...options });
+          expect(isAcquired).toBe(false);
+          expect(reason).toMatch(/restore.* for 1\d{6} ms/);
+        }
+      }
+    },
+  );
+
+  it('the operator chooses the wait after a lease of a year, which holds its own lock in any case', async () => {
     const old = await backedUp();
+    const earlier = await backUp(old);
     await old.client.locks.acquire('yearly', { owner: 'ada', expiresMs: 365 * 86_400_000 });
     const withYear = await backUp(old);
-    await old.client.locks.acquire('nightly', { expiresMs: 600_000 });
-    const { locks } = (await restore(old, withYear, 'one')).client;
-    const waiting = (await restore(old, await backUp(old), 'two')).client.locks;
-    const isFree = async (within: typeof locks, name: string) =>
-      (await within.acquire(name, { expiresMs: 60_000 })).isAcquired;
+    const { locks } = (await restore(old, withYear, 'one', 0)).client;
 
-    expect([
-      await isFree(waiting, 'other'),
-      await isFree(locks, 'other'),
-      await isFree(locks, 'yearly'),
-    ]).toEqual([false, true, false]);
-    await expect(waiting.acquireOrThrow('other', { expiresMs: 1_000 })).rejects.toThrow(
-      /restore.* for \d+ ms/,
-    );
+    for (const leafBackupId of [withYear, earlier])
+      expect(told(await old.rest('restore', { leafBackupId, targetDir: 'two' }))).toMatch(
+        /^422 NeedsLockWait: .*31536000000 ms/,
+      );
+    expect((await locks.acquire('other', { expiresMs: 1_000 })).isAcquired).toBe(true);
     expect((await locks.acquire('yearly', { expiresMs: 1_000 })).reason).toContain('--owner after-restore');
+  });
+
+  it('a sequence that was not used since a restore keeps its skip in a backup', async () => {
+    const old = await backedUp();
+    await old.client.sequences.create('ids');
+    const first = await restore(old, await backUp(old), 'one');
+    const before = await first.client.sequences.get('ids');
+    const second = await restore(first, await backUp(first), 'two');
+
+    expect(before?.currentValue).toBeGreaterThan(1_000_000);
+    expect(await second.client.sequences.next('ids')).toBeGreaterThan(
+      (before?.currentValue ?? 0) + 2_000_000,
+    );
   });
 
   it('a lease only blocks, also in a backup of the restored cluster, until an operator frees it', async () => {
     const lease = { owner: 'ada', expiresMs: 365 * 86_400_000 };
     const old = await backedUp();
     await old.client.locks.acquire('job', lease);
-    const first = await restore(old, await backUp(old), 'one');
-    const second = await restore(first, await backUp(first), 'two');
+    const first = await restore(old, await backUp(old), 'one', 0);
+    const second = await restore(first, await backUp(first), 'two', 0);
 
     for (const { locks } of [first.client, second.client]) {
       expect((await failureOf(locks.extend('job', 'ada', 1_000))).code).toBe('invalidOwner');

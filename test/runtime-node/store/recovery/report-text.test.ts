@@ -13,7 +13,6 @@ const textOf = (rest: object) =>
       transactions: [],
       messages: [],
       uncheckedEntities: [],
-      locks: [],
       sequences: [],
     },
     ...rest,
@@ -50,9 +49,9 @@ it('names the messages in doubt, without control characters', () => {
 });
 
 it('shortens long lists', () => {
-  const locks = Array.from({ length: 25 }, (_, i) => ({ name: `l${i}`, from: 0, to: 9 }));
+  const sequences = Array.from({ length: 25 }, (_, i) => ({ name: `l${i}`, from: 0, to: 9 }));
 
-  expect(textOf({ locks })).toContain('"l19": from 0 to 9\n  … and 5 more (--json lists all)\n');
+  expect(textOf({ sequences })).toContain('"l19": from 0 to at least 9\n  … and 5 more (--json lists all)\n');
 });
 
 it('refuses half a transaction, and names the choices that are left', () => {

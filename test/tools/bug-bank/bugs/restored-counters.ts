@@ -13,11 +13,45 @@ export const RESTORED_COUNTERS: readonly Bug[] = [
   bug(
     'restore-repeats-revisions',
     'a restored key continues with the revisions that the old cluster gave after the backup',
-    edit('core/backup/restore.ts', 'plan.leastRevision !== undefined &&', 'false &&'),
+    edit('core/backup/partition-builder.ts', 'awaitingFloors(state, start)', 'state'),
   ),
   bug(
     'restore-repeats-sequences',
     'a restored sequence continues with the values that the old cluster gave after the backup',
-    edit('core/backup/restore.ts', 'skip === 0 ? known : skipValues(known, skip)', 'known'),
+    edit('core/backup/restore.ts', 'skipValues(known, plan.skip ?? 0)', 'known'),
+  ),
+  bug(
+    'restore-forgets-released-leases',
+    'a partition does not record its longest lease, so a restore does not wait for it',
+    edit('core/actors/consensus/parameters.ts', '...(isLonger && { longestLeaseMs }),', ''),
+  ),
+  bug(
+    'restore-grants-ephemeral-locks',
+    'a restored cluster grants ephemeral locks during its wait',
+    edit('core/actors/ephemeral.ts', 'isAcquisition && wait !== undefined', "isAcquisition && wait === ''"),
+  ),
+  bug(
+    'restored-terms-outrun-the-time',
+    'each leader of a restored cluster adds 2^32 to the ephemeral tokens, so a second restore begins below them',
+    edit('core/actors/ephemeral-tokens.ts', 'term * TOKENS_PER_RESERVATION', 'term * TOKENS_PER_TERM'),
+  ),
+  bug(
+    'second-restore-repeats-sequences',
+    'a sequence does not skip for its age, so two restores of one backup give the same values',
+    edit('core/backup/restore-plan.ts', 'choices.skip === undefined', 'false'),
+  ),
+  bug(
+    'log-replayed-with-own-window',
+    'a node applies its log with its own retryWindow, and not with that of the log',
+    edit(
+      'core/partition/parameters.ts',
+      'parameters?.retryWindow ?? setting',
+      'parameters ? setting : setting',
+    ),
+  ),
+  bug(
+    'grown-window-trusted',
+    'after retryWindow has grown, a late copy of a command whose record is gone is applied again',
+    edit('core/partition/retry-table.ts', 'return isExact ? table :', 'return isExact || true ? table :'),
   ),
 ].map((mistake) => under('backups', mistake));
