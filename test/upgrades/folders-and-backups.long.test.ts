@@ -67,7 +67,7 @@ test.each([
     await restart(cluster, client, releaseProgram(version));
     await fill(client);
     await post(cluster, '/v1/backups/full');
-    await using first = await restore(store, format < 9);
+    await using first = await restore(store);
     await expectAll(first);
 
     await restart(cluster, client, CURRENT);
@@ -82,17 +82,21 @@ test.each([
     expect(formats()).toEqual([format, 9, 10]);
     expect((await verify(release)).text).toContain('has format 10');
 
-    await using node = await restore(store, false);
+    await using node = await restore(store);
     await expectAll(node);
     expect(await node.keys.getText('pending', { revision: 0 })).toBe('yes');
     expect(await node.keys.getText('finalized')).toBe('yes');
   },
 );
 
-async function restore(store: string, lacksLeases: boolean) {
+async function restore(store: string) {
   const target = join(await temporaryFolder(), 'new');
   const flags = ['--backup-store', store, '--to', target, '--nodes', '1', '--cluster', 'wavetank-new'];
-  const { code, text } = await run(['restore', ...flags]);
-  expect([code, text.includes('which locks were held')], text).toEqual([0, lacksLeases]);
+  // Only the earlier release has granted a lock, and it did not record the lease.
+  expect(await run(['restore', ...flags])).toMatchObject({
+    code: 1,
+    text: expect.stringContaining('--lock-wait'),
+  });
+  expect(await run(['restore', ...flags, '--lock-wait', '0'])).toMatchObject({ code: 0 });
   return startEmbedded({ folder: join(target, 'node-1'), partitions: 2, cluster: 'wavetank-new' });
 }

@@ -65,7 +65,7 @@ export async function restored(
   targetTimeMs = 0,
   options: Partial<ServerOptions> = {},
 ): Promise<WavetankClient> {
-  const asked = { leafBackupId, targetDir: `at-${targetTimeMs}`, targetTimeMs };
+  const asked = { leafBackupId, targetDir: `at-${targetTimeMs}`, targetTimeMs, lockWaitMs: 0 };
   const { body } = await node.rest<{ targetDir: string }>('restore', asked);
   if (body.detail !== undefined) throw new Error(body.detail);
   return (await startNode(node.folder, { dataFolder: body.targetDir, ...options })).client;

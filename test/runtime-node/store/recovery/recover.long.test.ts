@@ -116,7 +116,7 @@ describe('without confirmation', () => {
     expect(stdout).toContain(
       'ACKNOWLEDGED WRITES MAY BE LOST: the folders are no majority. Missing are nodes 2 and 3.',
     );
-    expect(stdout).toContain('"lock": from 0 to 1000000');
+    expect(stdout).toContain('grants no lock in its first 600000 ms');
     expect([status, stderr]).toEqual([1, expect.stringContaining('nothing was written')]);
     expect(contentsOf(old.folderOf(1))).toEqual(before);
     expect([fs.existsSync(join(root, 'unconfirmed')), fs.readdirSync(scratch)]).toEqual([false, []]);
@@ -170,6 +170,8 @@ describe('the new cluster', () => {
       join(parent, 'new'),
       '--peers',
       `7=${old.peerAddress(3)}`,
+      '--lock-wait',
+      '0',
     ];
     const before = [2, 3].map((node) => contentsOf(old.folderOf(node)));
     const { child } = start(['recover', ...args, '--yes']);
@@ -215,8 +217,8 @@ describe('the new cluster', () => {
 
     expect(await client.keys.getText('side')).toBe('new');
     await expectOldData(client);
-    expect((await client.locks.acquire('lock', { expiresMs: 600_000 })).fencingToken).toBeGreaterThan(
-      Date.now(),
+    expect((await client.locks.acquire('lock', { expiresMs: 600_000 })).reason).toContain(
+      'no lock is granted',
     );
     expect(await client.sequences.next('ids')).toBeGreaterThan(lastValue + 1_000_000);
   });

@@ -83,7 +83,7 @@ const OF_HASHED_KEYS: readonly Bug[] = [
   bug(
     'restore-repeats-tokens',
     'two restores of one backup give the same fencing tokens',
-    edit(RESTORE, 'needsLeastToken: true', '...{}'),
+    edit('core/backup/first-start.ts', 'needsLeastToken: true', '...{}'),
   ),
   bug(
     'restore-takes-oldest-token',

@@ -124,8 +124,8 @@ export const SEQUENCE_BUGS: readonly Bug[] = [
     'a change of a sequence forgets what can be replayed',
     edit(
       SEQUENCES,
-      'return withEntry(contents, { record: next, keyed }, updatedAt, outcomeOf(SequenceCode.success, next));',
-      'return withEntry(contents, { record: next, keyed: [] }, updatedAt, outcomeOf(SequenceCode.success, next));',
+      'return withEntry(contents, { ...current, record: next }, updatedAt, outcomeOf(SequenceCode.success, next));',
+      'return withEntry(contents, { ...current, record: next, keyed: [] }, updatedAt, outcomeOf(SequenceCode.success, next));',
     ),
   ),
   bug(

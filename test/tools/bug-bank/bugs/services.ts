@@ -168,7 +168,7 @@ export const SERVICES: readonly Bug[] = [
     'a stale read takes for over what ended by the clock of the node that was asked',
     edit(
       'core/actors/consensus/execute.ts',
-      '    return show(turn, execution, operation, groupView(turn, group).partition);\n',
+      '    return show(turn, execution, operation, view.partition);\n',
       "    const { partition } = groupView(turn, group);\n    const known = operation.type === 'Get' ? mapGet(partition.keys, operation.key) : undefined;\n    const over = known !== undefined && known.expiresMs > 0 && known.expires.wall < turn.now.wall;\n    const given = { outcome: { code: 103, revision: 0, value: null, lastModified: known?.expires } };\n    return over ? answer(turn, execution, executed(given, partition.applied)) : show(turn, execution, operation, partition);\n",
     ),
   ),
