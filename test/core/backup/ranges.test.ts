@@ -208,7 +208,7 @@ describe('a backup of key ranges', () => {
     expect(JSON.parse(text)).toMatchObject({ format: 10, keySpaces: [{ name: 's', splitKeys: ['s/5'] }] });
     expect(parseManifest(manifest.id, text, undefined)).toEqual(manifest);
     expect(refusal('"s/5"', '"s/6"')).toContain('checksum does not match');
-    expect(refusal('"format": 9', '"format": 1')).toContain('checksum does not match');
+    expect(refusal('"format": 10', '"format": 1')).toContain('checksum does not match');
     expect(refusal('"s/5"', '"s/5", "s/4"')).toContain('has no valid "keySpaces"');
   });
 });

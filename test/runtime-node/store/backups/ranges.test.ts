@@ -76,7 +76,7 @@ it('backs up, restores and recovers ranges of which no node has all', async () =
   const expected = { starts: [null, 'users/16'], values: KEYS, first: 'old' };
   expect(incremental.body).toMatchObject({
     parentBackupId: full.body.backupId,
-    formatVersion: 9,
+    formatVersion: 10,
     partitionCount: 3,
     keyCount: 12,
   });
