@@ -143,7 +143,7 @@ describe('a later restore has higher counters', () => {
   it('than one of an older backup', () => {
     const newer = {
       backupMs: startMs - MINUTE,
-      records: [sequence({ currentValue: 2_000, updatedAt: stamp(startMs - MINUTE) })],
+      records: [sequence({ updatedAt: stamp(startMs - MINUTE) })],
     };
 
     expectAbove(
