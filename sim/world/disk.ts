@@ -10,6 +10,7 @@ import {
   type StorageChange,
   type StoredRecord,
 } from '../../core/machine/machine.js';
+import { inKeyOrder } from '../../core/machine/record-order.js';
 import { deferBackground, type BackgroundLane } from './background-lane.js';
 
 export interface Disk<Stored> {
@@ -161,9 +162,7 @@ function applyChanges<Stored>(records: Map<string, Stored>, changes: readonly St
 
 /** All that is durable, in ascending order of keys. */
 export function readDisk<Stored>(disk: Disk<Stored>): readonly StoredRecord<Stored>[] {
-  return [...disk.durable]
-    .map(([key, value]) => ({ key, value }))
-    .sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
+  return inKeyOrder([...disk.durable].map(([key, value]) => ({ key, value })));
 }
 
 /** The records that the disk will hold once all issued writes are durable. */

@@ -30,6 +30,7 @@ import {
   type RadixArray,
 } from '../../collections/radix-array.js';
 import { COLD_PREFIX, type StorageChange, type StoredRecord } from '../../machine/machine.js';
+import { inKeyOrder } from '../../machine/record-order.js';
 import { groupId, logIndex, NO_NODE, term, type GroupId, type LogIndex } from '../../machine/units.js';
 import { FIRST_LEAF_PAGE, FIRST_PAGE } from '../../partition/mvcc/archived-revisions.js';
 import type { PartitionState } from '../../partition/partition.js';
@@ -347,7 +348,7 @@ export function withDamagedChunks(stored: readonly StoredRecord<Stored>[]): read
       if (!found.has(key)) missing.push({ key, value: DAMAGED_CHUNK });
     }
   }
-  return missing.length === 0 ? stored : [...stored, ...missing].sort((a, b) => (a.key < b.key ? -1 : 1));
+  return missing.length === 0 ? stored : inKeyOrder([...stored, ...missing]);
 }
 
 function groupInKey(key: string): GroupId {

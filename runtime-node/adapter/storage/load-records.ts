@@ -1,18 +1,47 @@
-/** Reads the records that a machine gets at its start, from the state store and from the log. */
+/**
+ * Reads the records of a data folder. A start, a conversion and a recovery all get them from `loadRecords`.
+ *
+ * The folder's own order means nothing: the log copies the live records of a retired file behind newer ones.
+ */
 
 import { assert } from '../../../core/machine/assert.js';
 import type { StoredRecord } from '../../../core/machine/machine.js';
+import { inKeyOrder } from '../../../core/machine/record-order.js';
 import type { RecoveredLog } from '../../../core/wal/recovery.js';
 import { decodeSafely, type Codec, type Decoded } from '../host/codec.js';
 import type { DamageList } from './damage-list.js';
 import { damagedFolder } from './damage.js';
-import { rowsIn } from './database.js';
+import { rowsIn, type Database } from './database.js';
 import { RowDamaged } from './file-index.js';
 import type { FiledRecords } from './filed-records.js';
 import { machineKey, unsealRecord, WARM_RANGES } from './record.js';
 
-/** The live records that the start has read from the log files. It frees their bytes, so it can be called only once. */
-export function takeLogged<Stored>(
+/** Where a folder keeps records. One of the first release has only the database. */
+export interface RecordStores {
+  readonly folder: string;
+  readonly database: Database;
+  readonly filed?: FiledRecords;
+  /** Loading frees the bytes of its records, so it can be loaded only once. */
+  readonly log?: RecoveredLog;
+}
+
+/**
+ * All records except the cold ones, in ascending order of keys.
+ *
+ * @param damage collects the keys of damaged records of the state, which are then left out. Without it, they refuse the start.
+ * @throws FolderDamaged
+ */
+export async function loadRecords<Stored>(
+  stores: RecordStores,
+  codec: Codec<Stored>,
+  damage?: DamageList,
+): Promise<readonly StoredRecord<Stored>[]> {
+  const state = await loadState(stores, codec, damage);
+  const logged = stores.log === undefined ? [] : takeLogged(stores.log, stores.folder, codec);
+  return inKeyOrder([...state, ...logged]);
+}
+
+function takeLogged<Stored>(
   { live }: RecoveredLog,
   folder: string,
   codec: Codec<Stored>,
@@ -27,10 +56,8 @@ export function takeLogged<Stored>(
   return records;
 }
 
-/** @param damage collects the keys of damaged records, which are then left out. Without it, a damaged record refuses the start. */
-export async function loadState<Stored>(
-  filed: FiledRecords,
-  folder: string,
+async function loadState<Stored>(
+  { folder, database, filed }: RecordStores,
   codec: Codec<Stored>,
   damage: DamageList | undefined,
 ): Promise<StoredRecord<Stored>[]> {
@@ -42,9 +69,8 @@ export async function loadState<Stored>(
   };
   try {
     for (const range of WARM_RANGES) {
-      for await (const rows of rowsIn(filed.database, range))
-        for (const [key, sealed] of rows) take(key, sealed);
-      for await (const [key, sealed] of filed.recordsIn(range)) take(key, sealed);
+      for await (const rows of rowsIn(database, range)) for (const [key, sealed] of rows) take(key, sealed);
+      for await (const [key, sealed] of filed?.recordsIn(range) ?? []) take(key, sealed);
     }
   } catch (error) {
     throw error instanceof RowDamaged ? damagedFolder(folder, error.message) : error;
@@ -59,11 +85,7 @@ export function recordIn<Stored>(codec: Codec<Stored>, stored: string, sealed: U
     : decodeSafely(codec, bytes);
 }
 
-export function recordOf<Stored>(
-  folder: string,
-  key: string,
-  decoded: Decoded<Stored>,
-): StoredRecord<Stored> {
+function recordOf<Stored>(folder: string, key: string, decoded: Decoded<Stored>): StoredRecord<Stored> {
   if (decoded.ok) return { key, value: decoded.value };
   throw damagedFolder(folder, `the record "${key}" cannot be read (${decoded.reason})`);
 }

@@ -32,7 +32,7 @@ import { formatFileOf } from './format-file.js';
 import { clusterVersionOfFolder, type DataIdentity } from './identity.js';
 import { levelFilesOf, type LevelFiles } from './leveldb-files.js';
 import { LEVELDB } from './leveldb.js';
-import { loadState, recordIn, takeLogged } from './load-records.js';
+import { loadRecords, recordIn } from './load-records.js';
 import { cacheLogIdentity } from './log-folder.js';
 import { createLogWriter, type LogWriter } from './log-writer.js';
 import { convertFolder } from './migrations/older-version.js';
@@ -202,10 +202,8 @@ async function openFolder<Stored>(
       keepsUnreadable: repairs !== 'nothing',
     });
     openedLog = log;
-    const loadAll = async (): Promise<readonly StoredRecord<Stored>[]> => [
-      ...(await loadState(filed, folder, codec, hasPeers ? damage : undefined)),
-      ...takeLogged(recovered, folder, codec),
-    ];
+    const loadAll = (): Promise<readonly StoredRecord<Stored>[]> =>
+      loadRecords({ folder, database, filed, log: recovered }, codec, hasPeers ? damage : undefined);
     const append = ({ key, value }: StoredRecord<Stored>): Promise<void> =>
       log.append([{ type: 'Put', key, value: codec.encode(value) }], progress.batches);
     let converted =
@@ -243,7 +241,7 @@ async function openFolder<Stored>(
       async load() {
         const records = converted ?? (await loadAll());
         converted = undefined;
-        return records.toSorted((a, b) => (a.key < b.key ? -1 : 1));
+        return records;
       },
       start(listener: WriteListener) {
         assert(queue === undefined, () => 'the storage was started twice');

@@ -8,12 +8,12 @@ import type { StoredRecord } from '../../../../core/machine/machine.js';
 import { CLUSTER_VERSION_RECORD } from '../../../../core/versions/cluster-version.js';
 import type { LogChange } from '../../../../core/wal/record.js';
 import type { Codec } from '../../host/codec.js';
-import { rowsIn, type Database } from '../database.js';
+import type { Database } from '../database.js';
 import { encodeIdentity, encodeIdentityWithoutLog, type FolderIdentity } from '../identity.js';
-import { recordIn, recordOf } from '../load-records.js';
+import { loadRecords } from '../load-records.js';
 import { createLogWriter } from '../log-writer.js';
 import { newLog, readNewLog, type Claimed } from '../new-log.js';
-import { IDENTITY_KEY, machineKey, sealRecord, storageKey, unsealRecord, WARM_RANGES } from '../record.js';
+import { IDENTITY_KEY, sealRecord, storageKey, unsealRecord } from '../record.js';
 import type { VersionOptions } from '../versions.js';
 import { agreedVersion, CONVERTED_FORMAT } from './older-version.js';
 
@@ -65,17 +65,13 @@ async function readDatabase<Stored>(
   folder: string,
   { codec, isState }: Options<Stored>,
 ): Promise<{ readonly stored: readonly StoredRecord<Stored>[]; readonly logged: Map<string, Uint8Array> }> {
-  const stored: StoredRecord<Stored>[] = [];
-  const logged = new Map<string, Uint8Array>();
-  for (const range of WARM_RANGES) {
-    for await (const rows of rowsIn(database, range)) {
-      for (const [row, sealed] of rows) {
-        const key = machineKey(row);
-        stored.push(recordOf(folder, key, recordIn(codec, row, sealed)));
-        if (!isState(key)) logged.set(key, unsealRecord(row, sealed) as Uint8Array);
-      }
-    }
-  }
+  const stored = await loadRecords({ folder, database }, codec);
+  const keys = stored.map(({ key }) => key).filter((key) => !isState(key));
+  const rows = await database.getMany(keys.map(storageKey));
+  // `loadRecords` has just verified these rows.
+  const logged = new Map(
+    keys.map((key, at) => [key, unsealRecord(storageKey(key), rows[at] as Uint8Array) as Uint8Array]),
+  );
   return { stored, logged };
 }
 

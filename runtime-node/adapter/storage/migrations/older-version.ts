@@ -4,6 +4,7 @@
  */
 
 import type { StoredRecord } from '../../../../core/machine/machine.js';
+import { inKeyOrder } from '../../../../core/machine/record-order.js';
 import {
   CLUSTER_VERSION_RECORD,
   CLUSTER_VERSIONS,
@@ -54,5 +55,5 @@ export async function convertFolder<Stored>(
   const record = { key: CLUSTER_VERSION_RECORD, value: version as Stored };
   await formatFile.raiseBeforeRecord(CONVERTED_FORMAT);
   await append(record);
-  return [...stored.filter(({ key }) => key !== record.key), record];
+  return inKeyOrder([...stored.filter(({ key }) => key !== record.key), record]);
 }
