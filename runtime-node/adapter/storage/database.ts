@@ -7,15 +7,24 @@ export interface KeyRange {
   readonly lt: string;
 }
 
+interface RowRange extends KeyRange {
+  /** With false, only the keys of the rows may be used. */
+  readonly values?: boolean;
+}
+
 interface WriteOptions {
+  /**
+   * Without it, a power cut may lose the write and keep later ones, also synced ones. LevelDB closes a full journal without a sync,
+   * and syncs only the new one (`DBImpl::MakeRoomForWrite`). So a node syncs every write to its data folder.
+   */
   readonly sync: boolean;
 }
 
 export interface DatabaseBatch {
   put(key: string, value: Uint8Array): DatabaseBatch;
   del(key: string): DatabaseBatch;
-  /** Writes the batch atomically. A synced batch makes all earlier ones durable too. */
-  write(options?: WriteOptions): Promise<void>;
+  /** Writes the batch atomically. */
+  write(options: WriteOptions): Promise<void>;
 }
 
 export interface DatabaseSnapshot {
@@ -33,8 +42,7 @@ export interface Database {
   put(key: string, value: Uint8Array, options: WriteOptions): Promise<void>;
   del(key: string, options: WriteOptions): Promise<void>;
   batch(): DatabaseBatch;
-  clear(range: KeyRange): Promise<void>;
-  iterator(range: KeyRange & { readonly highWaterMarkBytes?: number }): {
+  iterator(range: RowRange & { readonly highWaterMarkBytes?: number }): {
     nextv(count: number): Promise<[string, Uint8Array][]>;
     close(): Promise<void>;
   };
@@ -57,7 +65,7 @@ export interface DatabaseEngine {
 /** The rows of a range, at most 1,000 or about a megabyte at a time. */
 export async function* rowsIn(
   database: Pick<Database, 'iterator'>,
-  range: KeyRange,
+  range: RowRange,
 ): AsyncGenerator<readonly (readonly [string, Uint8Array])[]> {
   const iterator = database.iterator({ ...range, highWaterMarkBytes: 1 << 20 });
   try {
@@ -65,5 +73,14 @@ export async function* rowsIn(
       yield rows;
   } finally {
     await iterator.close();
+  }
+}
+
+/** Removes the rows of a range durably, in several batches. The method `clear` of `level` cannot sync. */
+export async function clearRange(database: Database, range: KeyRange): Promise<void> {
+  for await (const rows of rowsIn(database, { ...range, values: false })) {
+    const batch = database.batch();
+    for (const [key] of rows) batch.del(key);
+    await batch.write({ sync: true });
   }
 }

@@ -102,7 +102,7 @@ export function createDeadSpace(database: Database, signal: AbortSignal): DeadSp
       // A table that has both a record and its deletion is rewritten only if a newer table overlaps it. The first call flushes
       // such a table to disk, and the two deletions then make a newer table that overlaps all keys.
       await database.compactRange(FIRST_KEY, FIRST_KEY);
-      await database.batch().del(FIRST_KEY).del(LAST_KEY).write();
+      await database.batch().del(FIRST_KEY).del(LAST_KEY).write({ sync: true });
       await database.compactRange(FIRST_KEY, LAST_KEY);
     },
   };

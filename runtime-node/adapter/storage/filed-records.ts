@@ -24,7 +24,7 @@ import {
   type KeyRange,
 } from './file-index.js';
 import { checksumOf } from './paced.js';
-import { rowsIn, type Database } from './database.js';
+import { clearRange, rowsIn, type Database } from './database.js';
 import { openRecordFiles, type Place, type RecordFiles } from './record-files.js';
 import type { BatchStore, ChainedBatch } from './state-store.js';
 
@@ -107,7 +107,7 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
     return undefined;
   }
 
-  async function commit(changes: Changes, sync: boolean): Promise<void> {
+  async function commit(changes: Changes): Promise<void> {
     const batch = database.batch();
     const filed: string[] = [];
     const byKind = new Map<string, Map<string, Uint8Array>>();
@@ -133,7 +133,7 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
       if (place && use) changed.set(place.file, { ...use, liveBytes: use.liveBytes - place.length });
     }
     for (const [file, use] of changed) putRow(batch, FILE_PREFIX + file, use);
-    await batch.write({ sync });
+    await batch.write({ sync: true });
     for (const [file, use] of changed) uses.set(file, use);
   }
 
@@ -186,18 +186,18 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
       return {
         put: (key, sealed) => changes.set(key, sealed),
         del: (key) => changes.set(key, undefined),
-        write: ({ sync }) => inTurn(() => commit(changes, sync)),
+        write: () => inTurn(() => commit(changes)),
       };
     },
     async clear(range) {
-      await database.clear(range);
+      await clearRange(database, range);
       if (!isEnabled) return;
       // Waits for the write in progress. If it moves a record from LevelDB into a file, the loop below must see that record's new
       // place.
       await last;
       for await (const rows of rowsIn(database, placesOf(range))) {
         const changes = new Map(rows.map(([row]) => [row.slice(PLACE_PREFIX.length), undefined]));
-        await inTurn(() => commit(changes, false));
+        await inTurn(() => commit(changes));
       }
     },
     async *recordsIn(range) {
@@ -212,12 +212,12 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
     rewrite: (decide) =>
       inTurn(async () => {
         const changes = await decide();
-        if (changes.size > 0) await commit(changes, true);
+        if (changes.size > 0) await commit(changes);
       }),
     async giveUp(file, mayRemove) {
       await inTurn(() => files.retire(file));
       if (uses.get(file)?.liveBytes !== 0 || !mayRemove()) return;
-      await database.clear(rangeUnder(batchPrefix(file)));
+      await clearRange(database, rangeUnder(batchPrefix(file)));
       await database.del(FILE_PREFIX + file, { sync: true });
       uses.delete(file);
       await files.remove(file);

@@ -117,8 +117,8 @@ async function checkJournals(
   }
   let batches: number | undefined;
   for (const name of journals) {
-    // A journal may end in a truncated record although the next journal has data, because batches that only remove keys are not
-    // synced. Any other loss shows as a gap in the batch count.
+    // A journal may end in a truncated record although the next journal has data, because releases before 0.9.0 did not sync
+    // batches that only remove keys. Any other loss shows as a gap in the batch count.
     const { records, damage } = readJournal(await readFile(join(folder, name)));
     if (damage !== undefined) return damaged(`its journal ${name} ${damage}`);
     for (const record of records) {

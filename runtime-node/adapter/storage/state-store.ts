@@ -4,7 +4,7 @@
  *
  * Each batch stores the number of batches so far, and the log records that number too, so a start detects missing batches. Key
  * ranges are cleared in the background, because nobody waits for them and clearing thousands of keys takes a while. Only a batch
- * that writes into a range that is still being cleared waits.
+ * that writes into a range that is still being cleared waits. Removals are synced like all writes (`database.ts`).
  */
 
 import type { StorageChange } from '../../../core/machine/machine.js';
@@ -22,7 +22,7 @@ export interface BatchStore {
 export interface ChainedBatch {
   put(key: string, value: Uint8Array): unknown;
   del(key: string): unknown;
-  write(options: { readonly sync: boolean }): Promise<void>;
+  write(options: { readonly sync: true }): Promise<void>;
 }
 
 /** The durable progress of LevelDB. */
@@ -53,7 +53,6 @@ export function createStateStore<Stored>(
   let { batches } = progress;
   let clearing: { readonly ranges: readonly Range[]; readonly done: Promise<void> } | undefined;
   let removing: Promise<void> = Promise.resolve();
-  let isSynced = true;
 
   function clear(ranges: readonly Range[]): void {
     const before = clearing;
@@ -97,7 +96,6 @@ export function createStateStore<Stored>(
       if (meetsClearing) await clearing?.done;
       await batch.write({ sync: true });
       batches += 1;
-      isSynced = true;
     },
     remove(removals, sequence) {
       const keys = removals.flatMap((removal) => (removal.type === 'Drop' ? [storageKey(removal.key)] : []));
@@ -111,22 +109,13 @@ export function createStateStore<Stored>(
       const batch = store.batch();
       batch.put(REMOVED_KEY, sealNumber(REMOVED_KEY, sequence));
       for (const key of keys) batch.del(key);
-      const before = removing;
-      removing = before.then(async () => {
-        await batch.write({ sync: false });
-        isSynced = false;
-      });
+      removing = removing.then(() => batch.write({ sync: true }));
       removing.catch(onFailure);
     },
     batches: () => batches,
     async settle() {
       await removing;
       await clearing?.done;
-      if (isSynced) return;
-      // Write a dummy batch, because a synced batch makes all earlier ones durable.
-      const batch = store.batch();
-      batch.del('nothing');
-      await batch.write({ sync: true });
     },
   };
 }

@@ -1,7 +1,7 @@
 /**
  * The database of a simulated node, in place of LevelDB. All rows are in memory, and each batch is appended to one file as a line of JSON.
- * As in LevelDB, a batch is atomic, and a power cut may lose it unless it or a later one was synced. The file is never compacted: it lives
- * as long as one simulated run.
+ * As in LevelDB, a batch is atomic, and only its own sync makes it durable. So a batch without a sync stays in memory, and the next start
+ * lacks it. The file is never compacted: it lives as long as one simulated run.
  */
 
 import { open } from 'node:fs/promises';
@@ -38,8 +38,10 @@ async function openJournal(folder: string): Promise<Database> {
   /** Appends a batch after all earlier ones. Once a write has failed, all later writes fail too. */
   function append(changes: readonly Change[], sync: boolean): Promise<void> {
     return (last = last.then(async () => {
-      await file.appendFile(`${JSON.stringify(changes)}\n`);
-      if (sync) await file.datasync();
+      if (sync) {
+        await file.appendFile(`${JSON.stringify(changes)}\n`);
+        await file.datasync();
+      }
       apply(changes);
     }));
   }
@@ -49,7 +51,7 @@ async function openJournal(folder: string): Promise<Database> {
     const chain: DatabaseBatch = {
       put: (key, value) => (changes.push([key, Buffer.from(value).toString('base64')]), chain),
       del: (key) => (changes.push([key, null]), chain),
-      write: (options) => append(changes, options?.sync === true),
+      write: ({ sync }) => append(changes, sync),
     };
     return chain;
   }
@@ -77,11 +79,6 @@ async function openJournal(folder: string): Promise<Database> {
     put: (key, value, options) => batch().put(key, value).write(options),
     del: (key, options) => batch().del(key).write(options),
     batch,
-    clear: (range) =>
-      append(
-        rowsOf(range).map(([key]) => [key, null]),
-        false,
-      ),
     iterator(range) {
       const left = rowsOf(range);
       return { nextv: (count) => Promise.resolve(left.splice(0, count)), close: () => Promise.resolve() };

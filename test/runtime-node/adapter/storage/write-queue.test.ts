@@ -34,8 +34,8 @@ function rig(knowsLanes = true): Rig {
       return {
         put: (key) => keys.push(key),
         del: (key) => keys.push(`-${key}`),
-        write({ sync }) {
-          steps.push(`${sync ? 'state' : 'state, not synced'}: ${keys.join(' ')}`);
+        write() {
+          steps.push(`state: ${keys.join(' ')}`);
           return wait();
         },
       };
@@ -171,10 +171,7 @@ describe('a write to both stores', () => {
     await finish();
 
     expect(events).toEqual(['completed 1']);
-    expect(steps.slice(2)).toEqual([
-      'clear [data/state/a, data/state/c)',
-      'state, not synced: removed -data/state/old',
-    ]);
+    expect(steps.slice(2)).toEqual(['clear [data/state/a, data/state/c)', 'state: removed -data/state/old']);
   });
 
   it('writes state alone in one batch, with its removals', async () => {
@@ -311,7 +308,7 @@ describe('the background lane', () => {
     expect(steps).toHaveLength(2);
     await finish();
 
-    expect(steps[2]).toMatch(/^state, not synced: .*-.*cold\/a$/);
+    expect(steps[2]).toMatch(/^state: .*-.*cold\/a$/);
   });
 
   it('fails the queue when it fails', async () => {
