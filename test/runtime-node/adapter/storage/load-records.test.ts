@@ -3,11 +3,15 @@ import { describe, expect, it } from 'vitest';
 
 import type { StoredRecord } from '../../../../core/machine/machine.js';
 import {
+  CLUSTER_VERSION,
   CLUSTER_VERSION_RECORD,
-  PREVIOUS_VERSION,
-  type ClusterVersion,
+  CLUSTER_VERSIONS,
+  type KnownVersion,
 } from '../../../../core/versions/cluster-version.js';
-import { logFolder } from '../../../../runtime-node/adapter/storage/log-folder.js';
+import { formatFileOf } from '../../../../runtime-node/adapter/storage/format-file.js';
+import type { FolderIdentity } from '../../../../runtime-node/adapter/storage/identity.js';
+import { LEVELDB } from '../../../../runtime-node/adapter/storage/leveldb.js';
+import { cacheLogIdentity, logFolder } from '../../../../runtime-node/adapter/storage/log-folder.js';
 import { openStorage, type StorageOptions } from '../../../../runtime-node/adapter/storage/open.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { FILED, put, startWriting } from './filed-storage.js';
@@ -27,22 +31,29 @@ const OPTIONS: Omit<StorageOptions<unknown>, 'folder'> = {
 const keysOf = (records: readonly StoredRecord<unknown>[]): readonly string[] =>
   records.map(({ key }) => key);
 
-/** A folder that got its records in descending order, and whose log has retired a file. */
-async function usedFolder(version: number): Promise<string> {
+/** A folder in the format of a version. It got its records in descending order, and its log has retired a file. */
+async function usedFolder(version: KnownVersion): Promise<string> {
   const folder = await temporaryFolder();
-  const versionOfNewFolder = () => Promise.resolve(version as ClusterVersion);
-  const storage = await openStorage({ ...OPTIONS, folder, versionOfNewFolder });
+  const storage = await openStorage({ ...OPTIONS, folder });
   const write = startWriting(storage);
   for (const key of KEYS.toReversed()) await write(put(key, key));
   await storage.compact?.();
   await storage.close();
   expect(await readdir(logFolder(folder))).not.toContain('0000000001.wal');
+  const { dataFormat } = CLUSTER_VERSIONS[version];
+  const database = await LEVELDB.open(folder, false);
+  const formatFile = formatFileOf(
+    database,
+    await cacheLogIdentity(folder),
+    storage.identity as FolderIdentity,
+  );
+  await formatFile.raise(dataFormat).finally(() => database.close());
   return folder;
 }
 
 describe('the records of a used folder are in the order of their keys', () => {
   it('at a start', async () => {
-    const storage = await openStorage({ ...OPTIONS, folder: await usedFolder(PREVIOUS_VERSION) });
+    const storage = await openStorage({ ...OPTIONS, folder: await usedFolder(CLUSTER_VERSION) });
 
     const loaded = await storage.load().finally(() => storage.close());
 
@@ -50,7 +61,7 @@ describe('the records of a used folder are in the order of their keys', () => {
   });
 
   it('before its conversion, and after it with the new record', async () => {
-    const folder = await usedFolder(PREVIOUS_VERSION - 1);
+    const folder = await usedFolder(7);
     let before: readonly StoredRecord<unknown>[] = [];
 
     const storage = await openStorage({

@@ -44,6 +44,38 @@ export const STORE_READERS: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
+  'test/runtime-node/adapter/storage/load-records.test.ts': [
+    bug(
+      'records-in-order-of-log',
+      'the records of a used folder are read in the order of its files',
+      edit(
+        'runtime-node/adapter/storage/load-records.ts',
+        'inKeyOrder([...state, ...logged])',
+        '[...state, ...logged]',
+      ),
+    ),
+    bug(
+      'version-record-comes-last',
+      'a conversion puts its new record behind all others',
+      edit(OLDER, 'return inKeyOrder([', 'return Array.from(['),
+    ),
+  ],
+  'test/runtime-node/store/storage/unsynced-writes.test.ts': [
+    bug(
+      'cleared-range-not-synced',
+      'the removal of a range from LevelDB waits for the sync of a later batch',
+      edit('runtime-node/adapter/storage/database.ts', 'write({ sync: true })', 'write({ sync: false })'),
+    ),
+    bug(
+      'removed-places-not-synced',
+      'the removal of a record in a file waits for the sync of a later batch',
+      edit(
+        'runtime-node/adapter/storage/filed-records.ts',
+        'batch.write({ sync: true })',
+        'batch.write({ sync: byKind.size > 0 })',
+      ),
+    ),
+  ],
   'test/upgrades/conversion-crashes.long.test.ts': [
     bug(
       'format-before-version',
