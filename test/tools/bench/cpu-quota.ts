@@ -79,7 +79,7 @@ export function startCpuQuota(cluster: RealCluster): CpuQuota {
 }
 
 /** The processor time of all threads; 0 for a node that does not run. */
-function cpuMsOf(cluster: RealCluster, node: number): number {
+export function cpuMsOf(cluster: RealCluster, node: number): number {
   const pid = cluster.pidOf(node);
   if (pid === undefined) return 0;
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');

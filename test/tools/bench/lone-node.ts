@@ -57,7 +57,7 @@ export async function kill(node: ChildProcess): Promise<void> {
   if (node.kill('SIGKILL')) await once(node, 'exit');
 }
 
-export function peakMegabytes({ pid }: ChildProcess): number | string {
+export function peakMegabytes({ pid }: Pick<ChildProcess, 'pid'>): number | string {
   if (process.platform !== 'linux') return 'unknown';
   return Math.round(
     (Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) * 1_024) / 1e6,

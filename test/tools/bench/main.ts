@@ -2,7 +2,7 @@
  * `npm run bench`: what the system costs and carries, on this machine, now.
  *
  *     npm run bench                    everything
- *     npm run bench -- simulation      one part: simulation, sweep, processes, service, databases, database-bugs, shares, shrunk-sizes, shrunk-store, storms, guidance, step, snapshot, restart, counts, instructions, cluster, services, transactions,
+ *     npm run bench -- simulation      one part: simulation, sweep, processes, service, databases, database-bugs, shares, shrunk-sizes, shrunk-store, storms, guidance, step, snapshot, restart, conversion, counts, instructions, cluster, services, transactions,
  *                                      entities, applications, workflows, replicated, etcd, ageing, retention, many-keys, many-locks, queue, revisions, watches, mirrors, command, page, recorder, overload, spike, groups, isolation, histories, explore, scripts, wide,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
@@ -11,6 +11,7 @@
  *                                      --flags "FLAGS OF THE NODES" and --checkout FOLDER, to measure another built checkout
  *     npm run bench -- etcd            also takes --row "put, 1500 a second" (repeatable), or --row transfer for all rows of one work
  *     npm run bench -- ageing          and retention: ageing-options.ts has their flags; they also take --checkout
+ *     npm run bench -- conversion      also takes --releases 1,7 (cluster versions) and --folders FOLDER, which keeps their data for the next run; Linux only
  *     npm run bench -- instructions    also takes --row "put (15)" (repeatable), --functions 40 and --port; needs valgrind
  *     npm run bench -- wide            also takes --row TEXT (repeatable), for the rows that contain it; needs Linux and Chromium
  *     npm run bench -- workflows       also takes --row "100 in sequence" (repeatable), --port and --checkout; Linux only
@@ -27,6 +28,7 @@ import { benchChannelMove } from './channel-move.js';
 import { benchChurn } from './churn.js';
 import { benchCluster, benchEntities } from './cluster.js';
 import { benchCommand } from './command.js';
+import { benchConversion, CONVERSION_OPTIONS } from './conversion.js';
 import { benchCounts, COUNTS_OPTIONS } from './counts.js';
 import { benchManyLocks, benchQueue } from './dead-entries.js';
 import { benchLargeValues } from './large-values.js';
@@ -75,6 +77,7 @@ const { values: options, positionals } = parseArgs({
     functions: { type: 'string' },
     ...COUNTS_OPTIONS,
     ...AGEING_OPTIONS,
+    ...CONVERSION_OPTIONS,
   },
   allowPositionals: true,
 });
@@ -94,6 +97,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   step: benchStep,
   snapshot: benchSnapshot,
   restart: benchRestart,
+  conversion: () => benchConversion(options),
   counts: () => benchCounts(options),
   instructions: () => benchInstructions(options),
   cluster: benchCluster,
