@@ -118,7 +118,7 @@ export async function bookingsCluster(founders: number, args: string[] = []): Pr
   async function expectAgenda(nodes: readonly number[]): Promise<void> {
     turn('open', true);
     await expectBooked(nodes, ['After', 'Paid']);
-    for (const node of all) cluster.setClock(node, TWO_HOURS_MS);
+    for (const node of nodes) cluster.setClock(node, TWO_HOURS_MS);
     await expectBooked(nodes, ['After', 'Paid', 'At']);
     const attempts = new Set(readFileSync(fileOf('attempts'), 'utf8').trimEnd().split('\n'));
     expect([...attempts].map((line) => parseInt(line, 10)).sort((a, b) => a - b)).toEqual(

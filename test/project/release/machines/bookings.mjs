@@ -1,5 +1,5 @@
 // A replicated service that every release since 0.5.0 runs. Version 1 counts euros, and version 2 cents. Each order books 700 cents,
-// and so do its two timers and its call. Files beside the program's folder are its switches:
+// and so do its two timers and its call. A note only fills the log. Files beside the program's folder are its switches:
 //
 //   second    the node has version 2
 //   effects   orders set timers and call the bank, which release 0.5.0 cannot do
@@ -29,6 +29,7 @@ const bank =
 
 const applyIn = (unit) => (state, command, context) => {
   const { type, number, amount } = command;
+  if (type === 'Note') return (state.note = command.text).length;
   if (type === 'After' && !isOn('open')) return context.after(500, command);
   state.cents.set(`${type} ${number}`, (state.cents.get(`${type} ${number}`) ?? 0) + unit * amount);
   if (type === 'Order' && command.waits) {
@@ -41,7 +42,7 @@ const applyIn = (unit) => (state, command, context) => {
 
 const first = {
   name: 'bookings',
-  initial: { bookings: 0, cents: new Map() },
+  initial: { bookings: 0, note: '', cents: new Map() },
   ...(bank && { effects: [bank] }),
   apply: applyIn(100),
   reads: { cents: ({ cents }) => Object.fromEntries(cents), migrations: ({ migrations = 0 }) => migrations },
