@@ -2,7 +2,8 @@
 
 /** A file belongs to the first part whose pattern matches its path. */
 const PARTS: Readonly<Record<string, RegExp>> = {
-  'long-old-data': /^test\/upgrades\/(used-|folders|conversion|killed|machines\.old)/,
+  'long-used-data': /^test\/upgrades\/used\//,
+  'long-old-data': /^test\/upgrades\/(folders|conversion|killed|machines\.old)/,
   'long-upgrades': /^test\/upgrades\//,
   'long-guides': /^test\/(guides|project|runtime-node\/deploy)\//,
   'long-processes': /^test\/integration\//,

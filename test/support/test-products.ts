@@ -9,6 +9,8 @@ export const NOT_MIRRORED: readonly (readonly [string, Product])[] = [
   ['test/sim/search/', 'framework'],
   ['test/machines/', 'framework'],
   ['test/upgrades/machines.', 'framework'],
+  ['test/upgrades/used/own-machine.', 'framework'],
+  ['test/upgrades/used/replicated.', 'framework'],
   ['test/upgrades/', 'store'],
   ['test/integration/', 'store'],
 ];

@@ -1,14 +1,12 @@
-/** The folders and backups that each release has written for a replicated service or an own machine. All nodes are killed under load. */
+/** The folders that each release has written for a replicated service or an own machine. All nodes are killed under load. */
 
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folder.js';
 import { long } from '../support/tiers.js';
 import { bookingsCluster, type Bookings, type Order } from './machine-bookings.js';
 import { machineCluster, type MachineCluster } from './machine-cluster.js';
-import { run } from './program.js';
 
 type ReplicatedRelease = 6 | 7 | 8 | 9;
 
@@ -133,85 +131,6 @@ long.it.each([6, 7, 8, 9] as const)(
     await cluster.restart(ALL, 'current');
 
     await expectToGoOn(bookings, ALL);
-  },
-);
-
-long.it.each([7, 8, 9] as const)(
-  'a backup of a replicated service of cluster version %i is restored',
-  async (release) => {
-    const [store, target] = [await temporaryFolder(), join(await temporaryFolder(), 'new')];
-    const old = await bookingsCluster(1, ['--backup-store', store]);
-    old.turn('effects', true);
-    await old.cluster.restart([1], release);
-    const endLoad = old.beginLoad();
-    await old.awaitOrders(5);
-    old.turn('second', true);
-    await old.cluster.restart([1], release);
-    await expect.poll(() => old.cluster.ask(1, { read: 'migrations' })).toMatchObject({ value: 1 });
-    await old.awaitOrders(5);
-    await endLoad();
-    expect(await old.cluster.call(1, '/v1/backups/full', {})).toMatchObject({ status: 200 });
-    await old.cluster.kill(1);
-
-    const restore = [
-      'restore',
-      '--backup-store',
-      store,
-      '--to',
-      target,
-      '--nodes',
-      '1',
-      '--cluster',
-      'again',
-    ];
-    expect(await run(restore)).toMatchObject({ code: 0 });
-    const again = await bookingsCluster(1, ['--cluster', 'again']);
-    cpSync(join(target, 'node-1'), again.cluster.folderOf(1), { recursive: true });
-    again.orders.push(...old.orders);
-    for (const name of ['effects', 'second'] as const) again.turn(name, true);
-    await again.cluster.restart([1], 'current');
-
-    await expectToGoOn(again, [1]);
-  },
-);
-
-long.it.each([2, 3, 4, 5, 6, 7, 8, 9] as const)(
-  'an own machine of cluster version %i opens with its long lists',
-  async (release) => {
-    const nodes = [1, 2];
-    const cluster = await machineCluster(release === 2 ? 'durable-actor.mjs' : 'own.mjs', OWN);
-    await cluster.restart(nodes, release);
-    const stored: number[] = [];
-    let next = 0;
-    const stop = new AbortController();
-    const load = [...nodes, ...nodes].map(async (node) => {
-      while (!stop.signal.aborted) {
-        const number = next++;
-        if ((await cluster.call(node, '/v1/ask', number)).status === 200) stored.push(number);
-      }
-    });
-    try {
-      await expect.poll(() => stored.length).toBeGreaterThan(200);
-      for (const node of nodes) await cluster.kill(node);
-    } finally {
-      stop.abort();
-      await Promise.all(load);
-    }
-    const listsOfNodes = () =>
-      Promise.all(nodes.map((node) => cluster.ask(node, 'list') as Promise<number[]>));
-
-    await cluster.restart(nodes, 'current');
-
-    const opened = await listsOfNodes();
-    for (const list of opened) expect(stored.filter((number) => !list.includes(number))).toEqual([]);
-    await cluster.ask(1, -1);
-    await finalize(cluster);
-    for (const number of [-2, -3]) {
-      await cluster.ask(2, number);
-      for (const node of nodes) await cluster.kill(node);
-      await cluster.restart(nodes, 'current');
-    }
-    expect(await listsOfNodes()).toEqual(opened.map((list) => [...list, -1, -2, -3]));
   },
 );
 
