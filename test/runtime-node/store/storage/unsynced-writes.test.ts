@@ -1,6 +1,6 @@
 /** The storage on the database of a simulated node, which loses each write without a sync, as LevelDB may at a power cut. */
 
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 
 import { openStorage } from '../../../../runtime-node/adapter/storage/open.js';
 import { JOURNAL_DATABASE } from '../../../../runtime-node/store/simulated/journal-database.js';
@@ -23,26 +23,25 @@ it('the simulated database loses a batch without a sync, although a later one wa
   await after.close();
 });
 
-describe.each([
-  { place: 'the database', layout: UNFILED },
-  { place: 'a record file', layout: FILED },
-])('a record in $place stays removed when the log no longer has its removal', ({ layout }) => {
-  it.each([drop('state/old'), { type: 'DropRange', from: 'state/o', before: 'state/p' } as const])(
-    'by a $type',
-    async (removal) => {
-      const options = { ...layout, folder: await temporaryFolder(), database: JOURNAL_DATABASE };
-      const before = await openStorage(options);
-      const write = startWriting(before);
-      await write(put('state/kept', 'kept'), put('state/old', 'old'));
-      await write(put('switch', 'done'), removal);
-      await write(put('state/later', 'later'));
-      await before.compact?.();
-      await before.close();
+const RANGE = { type: 'DropRange', from: 'state/o', before: 'state/p' } as const;
 
-      const after = await openStorage(options);
-      const loaded = await after.load().finally(() => after.close());
+// A start repeats the removal of a single key, until a compaction retires the file of the log that has it.
+it.each([
+  { what: 'a key in the database', layout: UNFILED, removal: drop('state/old'), compacts: true },
+  { what: 'a range in the database', layout: UNFILED, removal: RANGE, compacts: false },
+  { what: 'a range in a record file', layout: FILED, removal: RANGE, compacts: false },
+])('$what stays removed without the help of a later sync', async ({ layout, removal, compacts }) => {
+  const options = { ...layout, folder: await temporaryFolder(), database: JOURNAL_DATABASE };
+  const before = await openStorage(options);
+  const write = startWriting(before);
+  await write(put('state/kept', 'kept'), put('state/old', 'old'));
+  await write(put('switch', 'done'), removal);
+  await write(put('state/later', 'later'));
+  if (compacts) await before.compact?.();
+  await before.close();
 
-      expect(loaded.map(({ key }) => key)).toEqual(['state/kept', 'state/later', 'switch']);
-    },
-  );
+  const after = await openStorage(options);
+  const loaded = await after.load().finally(() => after.close());
+
+  expect(loaded.map(({ key }) => key)).toEqual(['state/kept', 'state/later', 'switch']);
 });
