@@ -1,5 +1,5 @@
 /**
- * The first start on a folder of 1 GB that an earlier release has written, with default settings. The release is killed after its
+ * The first start on a folder to which an earlier release has written 1 GB, with default settings. The release is killed after its
  * last write. Linux only.
  */
 
