@@ -200,11 +200,11 @@ describe('a data folder is refused', () => {
   it('when a newer version wrote it', async () => {
     const folder = await temporaryFolder();
     await withDatabase(folder, (database) =>
-      database.put('identity', JSON.stringify({ format: 17, ...identity, somethingNew: true })),
+      database.put('identity', JSON.stringify({ format: 18, ...identity, somethingNew: true })),
     );
 
     await expect(opened(folder)).rejects.toThrow(
-      /format version 17, but this program reads versions up to 16/,
+      /format version 18, but this program reads versions up to 17/,
     );
   });
 
