@@ -4,6 +4,7 @@ import fc, { type Arbitrary } from 'fast-check';
 import {
   FILE_DAMAGES,
   MESSAGE_FAULTS,
+  OPERATOR_STEPS,
   PROGRAM_FAULTS,
   SERVICE_FAULTS,
   SESSION_FAULTS,
@@ -172,12 +173,13 @@ function faultsOf({ nodes, spares = 0, groups, versions, calmMs, messageTypes = 
     }),
     Transfer: at('Transfer', { group: fc.integer({ min: 1, max: Math.max(1, groups) }), node }),
     HandOver: at('HandOver', { node, downMs: ms }),
+    OperatorStep: at('OperatorStep', { kind: fc.constantFrom(...OPERATOR_STEPS), rank: fc.nat(3) }),
   };
 }
 
 const KINDS = (
   Object.keys(faultsOf({ nodes: 2, groups: 1, versions: 1, calmMs: 2 })) as Fault['type'][]
-).filter((kind) => !PROGRAM_FAULTS.includes(kind) && kind !== 'MessageFault');
+).filter((kind) => !PROGRAM_FAULTS.includes(kind) && kind !== 'MessageFault' && kind !== 'OperatorStep');
 const ON_REQUEST: readonly Fault['type'][] = [
   'BitRot',
   'LoseDisk',

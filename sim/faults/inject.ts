@@ -63,6 +63,10 @@ export function inject<S, M, Q, A, D>(
 ): void {
   if (isOrder(fault) ? operator === undefined : fault.type === 'LowDisk' && world.reportSpace === undefined)
     return countEffect(world.felt, `${fault.type} refused`);
+  if (fault.type === 'OperatorStep') {
+    if (operator?.takeStep === undefined) return countEffect(world.felt, `${nameOf(fault)} refused`);
+    return operator.takeStep(fault, (node) => begin(world, fault, node));
+  }
   const isFatal = destroys(fault) && (operator?.canLose(fault.node) === false || isHidden(world, fault));
   if (isFatal || (fault.type === 'Blackout' && world.mayStop !== undefined))
     return countEffect(world.felt, `${fault.type} held back`);
@@ -238,7 +242,7 @@ function isHidden<S, M, Q, A, D>(world: World<S, M, Q, A, D>, { type, ...fault }
 /** Performs an operator's action. Joining nodes are started first, so that the cluster can reach them. */
 function order<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
-  fault: MemberFault,
+  fault: Exclude<MemberFault, { readonly type: 'OperatorStep' }>,
   operator: Operator | undefined,
 ): void {
   if (operator === undefined) return;

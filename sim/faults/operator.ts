@@ -11,6 +11,7 @@ import { countEffect } from '../world/fault-effects.js';
 import { ask } from '../world/client-link.js';
 import { crashNode } from '../world/crashes.js';
 import { callAt, nodeOf, nodesInUse, type SimNode, type World } from '../world/state.js';
+import type { FaultOf } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
 
 /** An operator's request to a cluster. All parts of a `Change` are made in one step. */
@@ -41,9 +42,12 @@ export interface Orders<Request, Answer> {
    * swapped.
    */
   forgets?(node: number, records: ReadonlyMap<string, unknown>): boolean;
+  /** Takes the step after the earlier ones, and calls `begun` when it does, with the node that it has chosen. */
+  readonly takeStep?: (step: FaultOf<'OperatorStep'>, begun: (node?: number) => void) => void;
 }
 
 export interface Operator {
+  readonly takeStep: Orders<unknown, unknown>['takeStep'];
   /** Repeats the request until it is answered, the attempts run out, or the faults end. Then reports the outcome. */
   wish(wish: Wish, via: number | undefined, then?: (outcome: Outcome) => void): void;
   /** Whether every electorate still has a majority without this node, and without those that are already lost. */
@@ -120,6 +124,7 @@ export function createOperator<S, M, Q, A, D>(
       };
       attempt();
     },
+    takeStep: orders.takeStep,
     canLose,
     knowsDisks: orders.forgets !== undefined,
     mayForget: (node, records) =>

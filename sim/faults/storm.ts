@@ -98,7 +98,13 @@ export function drawConditions({ seed, paceMs }: ClusterShape): Conditions {
 export type FaultKind =
   | Exclude<
       Fault['type'],
-      'BitRot' | 'LoseDisk' | 'SwapDisk' | 'MessageFault' | MemberChange | ProgramFault['type']
+      | 'BitRot'
+      | 'LoseDisk'
+      | 'SwapDisk'
+      | 'MessageFault'
+      | 'OperatorStep'
+      | MemberChange
+      | ProgramFault['type']
     >
   | 'Depose';
 

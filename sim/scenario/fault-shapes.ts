@@ -6,6 +6,7 @@
 import {
   FILE_DAMAGES,
   MESSAGE_FAULTS,
+  OPERATOR_STEPS,
   SERVICE_FAULTS,
   SESSION_FAULTS,
   SWAPPED_DISKS,
@@ -368,6 +369,14 @@ const FAULTS: {
   HandOver: [
     'The node hands over all that it leads, stops, and starts again.',
     { atMs, node: nodeNumber, downMs },
+  ],
+  OperatorStep: [
+    'The operator of the store follows a guide, when its previous step has ended.',
+    {
+      atMs,
+      kind: { type: 'choice', about: 'What it does.', of: OPERATOR_STEPS },
+      rank: count('Which member, from the oldest on, or which backup, from the newest on; in a circle.'),
+    },
   ],
 };
 

@@ -335,7 +335,33 @@ export type MemberFault =
   /** The leadership of the group is transferred to the node. */
   | { readonly type: 'Transfer'; readonly atMs: number; readonly group: number; readonly node: number }
   /** The node hands over all its leaderships, stops, and starts again. */
-  | { readonly type: 'HandOver'; readonly atMs: number; readonly node: number; readonly downMs: number };
+  | { readonly type: 'HandOver'; readonly atMs: number; readonly node: number; readonly downMs: number }
+  /**
+   * The operator of the store follows a guide, from `atMs` on or when its previous step has ended. `rank` counts in a circle: the
+   * members from the oldest on, or for a restore the backups from the newest on.
+   */
+  | {
+      readonly type: 'OperatorStep';
+      readonly atMs: number;
+      readonly kind: OperatorStepKind;
+      readonly rank: number;
+    };
+
+export const OPERATOR_STEPS = [
+  'add a member',
+  'remove a member',
+  'replace a member',
+  'replace a member late',
+  'replace a dead member',
+  'lose a folder',
+  'back up',
+  'restore',
+  'restore on each computer',
+  'restore to one node',
+  'restore beside an old node',
+] as const;
+/** What the operator of the store does in one step. */
+export type OperatorStepKind = (typeof OPERATOR_STEPS)[number];
 
 export function changesMembers({ type }: Fault): boolean {
   return (
@@ -345,7 +371,8 @@ export function changesMembers({ type }: Fault): boolean {
 
 /** Whether the fault is an operator's action, such as a change of members. Only a system with `RunHooks.orders` accepts such a fault. */
 export function isOrder(fault: Fault): boolean {
-  return changesMembers(fault) || fault.type === 'Transfer' || fault.type === 'HandOver';
+  const { type } = fault;
+  return changesMembers(fault) || type === 'Transfer' || type === 'HandOver' || type === 'OperatorStep';
 }
 
 /** Nodes whose disks these faults destroy for good. */

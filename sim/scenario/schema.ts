@@ -27,8 +27,8 @@ export interface SystemRules {
   groups(settings: unknown, nodes?: number): number;
   /** The number of versions of the machine, numbered from 0. */
   readonly versions: number;
-  /** The orders that operators may give the system: membership changes, or only leadership transfers. None when absent. */
-  orders?(settings: unknown): 'members' | 'leaders' | undefined;
+  /** The orders that operators may give the system: membership changes, the steps of guides, or only leadership transfers. None when absent. */
+  orders?(settings: unknown): 'members' | 'steps' | 'leaders' | undefined;
   /** The names of its variants; none when absent. */
   readonly variants?: readonly string[];
   /** Whether a scenario may have a `schedule`. */
@@ -368,7 +368,7 @@ function checkRules(scenario: Scenario, rules: SystemRules): readonly Problem[] 
   }
   const groups = rules.groups(scenario.settings, scenario.nodes);
   const orders = rules.orders?.(scenario.settings);
-  if (spares > 0 && orders !== 'members') {
+  if (spares > 0 && orders !== 'members' && orders !== 'steps') {
     refuse('spares', spares, '0 here', 'The members of this system, with these settings, cannot be changed.');
   }
   faults.forEach((fault, i) =>
@@ -457,7 +457,7 @@ const NAME_A_NODE = 'Name a node that the scenario has, or give it more nodes.';
 /** The features that a system has under the settings of a scenario. */
 interface Abilities extends Pick<SystemRules, 'versions' | 'hosts'> {
   readonly groups: number;
-  readonly orders: 'members' | 'leaders' | undefined;
+  readonly orders: 'members' | 'steps' | 'leaders' | undefined;
 }
 
 function checkFault(
@@ -584,7 +584,7 @@ function checkFault(
   }
   problems.push(...checkOrder(fault, path, scenario, orders));
   if (fault.type === 'Transfer') {
-    const least = orders === 'members' ? 0 : 1;
+    const least = orders === 'leaders' || orders === undefined ? 1 : 0;
     if (fault.group < least || fault.group > groups) {
       const advice = 'Name a group that the settings make.';
       refuse('group', fault.group, `a group from ${least} to ${groups}`, advice);
@@ -607,7 +607,11 @@ function checkOrder(
   const isChange = changesMembers(fault);
   if (!isOrder(fault)) return [];
   const seen = `"${fault.type}"`;
-  if (orders === undefined || (isChange && orders === 'leaders')) {
+  if (fault.type === 'OperatorStep' && orders !== 'steps') {
+    const advice = 'Only the store takes it, with `settings.guides`.';
+    return [{ path: `${path}.type`, seen, expected: 'another fault', advice }];
+  }
+  if (orders === undefined || (isChange && orders !== 'members')) {
     const expected = isChange ? 'no change of members here' : 'no order about leaders here';
     const advice = 'This system, with these settings, takes none.';
     return [{ path: `${path}.type`, seen, expected, advice }];

@@ -214,6 +214,7 @@ export function withoutNode<S>(scenario: Scenario<S>, gone: number): Scenario<S>
       }
       case 'Squall':
       case 'Blackout':
+      case 'OperatorStep':
         return [fault];
     }
   });

@@ -19,6 +19,7 @@ import { LIMIT_NAMES } from './limits/tiny-values.js';
 import { MESSAGE_TYPES } from './message-types.js';
 import { migrateStoreScenario } from './migrations/scenario.js';
 import { nodeOptionsOf } from './node-options.js';
+import { checkOperated } from './operator/scenario.js';
 import { RANGES_SHAPE } from './ranges/settings.js';
 import { COMMIT_STEPS, strikesShape } from './strike-settings.js';
 import {
@@ -126,6 +127,18 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     },
   },
   backups: { type: 'truth', about: 'An operator takes backups, which are restored and checked at the end.' },
+  guides: {
+    type: 'record',
+    about:
+      'An operator takes the steps of the scenario, and the clients check what must hold across restores.',
+    fields: {
+      leasesMs: {
+        type: 'list',
+        about: 'The persistent locks of the clients.',
+        of: milliseconds('Its lease.', 1),
+      },
+    },
+  },
   months: {
     type: 'truth',
     about: 'Rounds of churn over months replace the clients, and all sizes must level off.',
@@ -196,6 +209,7 @@ export const keyValueRules: SystemRules = {
       'serviceKind',
       'transactions',
       'backups',
+      'guides',
       'conditions',
       'erases',
       'policies',
@@ -218,10 +232,14 @@ export const keyValueRules: SystemRules = {
   versions: 2,
   hasLasting: true,
   migrate: migrateStoreScenario,
-  orders: (settings) => ((settings as KeyValueSettings).node.meta ? 'members' : 'leaders'),
+  orders(settings) {
+    const { guides, node } = settings as KeyValueSettings;
+    return guides === undefined ? (node.meta ? 'members' : 'leaders') : 'steps';
+  },
   check: (scenario) => [
     ...checkThreads((scenario.settings as KeyValueSettings).threads),
     ...checkMessageTypes(scenario.faults),
+    ...checkOperated(scenario as KeyValueScenario),
     ...checkHosted(scenario.settings as KeyValueSettings),
     ...checkNodeOptions(nodeOptionsOf(scenario as KeyValueScenario, nodeId(1))).map((problem) => ({
       path: 'settings.node',

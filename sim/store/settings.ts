@@ -28,6 +28,8 @@ export interface KeyValueSettings {
   readonly transactions?: TransactionSettings;
   /** An operator takes backups, which are restored and checked at the end; absent for none. */
   readonly backups?: boolean;
+  /** An operator follows the guides in the scenario's `OperatorStep`s, with other clients and checks (`operator/run-hooks.ts`). */
+  readonly guides?: OperatorSettings;
   /** Whether the deletes among the `services` operations erase their keys, including the history, while an operator compacts the nodes. */
   readonly erases?: boolean;
   /** Whether deletes and extensions have conditions too. A cluster with a pending upgrade would refuse them. */
@@ -66,6 +68,11 @@ export interface KeyValueSettings {
   readonly internalLimits?: Partial<InternalLimits>;
   /** The limits in `node` and `internalLimits` that the storm has made tiny. The run reports which of them it reaches. */
   readonly tinyLimits?: readonly LimitName[];
+}
+
+export interface OperatorSettings {
+  /** The lease of each persistent lock of the clients. */
+  readonly leasesMs: readonly number[];
 }
 
 export interface TransactionSettings {

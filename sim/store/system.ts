@@ -21,6 +21,8 @@ import { bytesOf, kindOf } from './message-info.js';
 import { typesOf } from './message-types.js';
 import { beginMonths } from './months/run-hooks.js';
 import { changesOf, nodeOptionsOf } from './node-options.js';
+import { flagsOf } from './operator/flags.js';
+import { beginOperated } from './operator/run-hooks.js';
 import { STORE_ON_PAGE } from './playground.js';
 import { FOCUSED_PROFILES, scenarioOf } from './profiles/profiles.js';
 import { beginRun } from './run-hooks.js';
@@ -63,7 +65,7 @@ export function keyValueSystem(
     (node: NodeId, version: number): NodeMachine => {
       const options = {
         ...nodeOptionsOf(scenario, node),
-        ...changesOf(scenario.settings, version),
+        ...(flagsOf(version) ?? changesOf(scenario.settings, version)),
         ...hostedIn(scenario),
       };
       const { threads } = scenario.settings;
@@ -83,15 +85,13 @@ export function keyValueSystem(
     smaller: smallerKeyValue,
     leads: (state, group) => radixGet(state.groups, group)?.raft.role === 'leader',
     machineOf,
-    begin: (scenario, context) =>
-      scenario.settings.months === true
-        ? beginMonths(scenario, context)
-        : withLimitGoals(
-            withEntities(beginRun(scenario, context), scenario, context),
-            scenario,
-            context,
-            machineOf,
-          ),
+    begin(scenario, context) {
+      const { months, guides } = scenario.settings;
+      if (months === true) return beginMonths(scenario, context);
+      if (guides !== undefined) return beginOperated(scenario, guides, context);
+      const hooks = withEntities(beginRun(scenario, context), scenario, context);
+      return withLimitGoals(hooks, scenario, context, machineOf);
+    },
   };
   return system;
 }

@@ -150,7 +150,9 @@ function describeInputs(context: StepContext, { moment, timers }: StoryStep): re
     ];
   }
   if ('start' in line) {
-    const version = line.start.version === undefined ? '' : ` as version ${line.start.version}`;
+    const { version: number } = line.start;
+    const version =
+      number === undefined ? '' : ` ${timeline.subject.describeVersion?.(number) ?? `as version ${number}`}`;
     if (stateBefore(timeline, line.node, line.n) === undefined) return [`starts${version}`];
     return [
       `restarts${version} with ${describeKeys(

@@ -27,10 +27,11 @@ import type { Failure } from '../world/state.js';
  * - 10: the scenario may have a `MessageFault`. The lines are as in format 9.
  * - 11: in a file, any text may have marks in place of private values. The reader fills them in before a replay.
  *   The header has `lineCount`, and may have `origin`. The scenario's network may have `cutsLoseInFlight`.
+ * - 12: the scenario may have an `OperatorStep`. The `version` of a start of the store may stand for the node's flags.
  *
  * `scenario/migrations` and `stored-requests.ts` read the earlier forms of faults and requests.
  */
-export const TRACE_FORMAT = 11;
+export const TRACE_FORMAT = 12;
 /** The hashes of this format depend on the order of a record's fields, so a replay ignores them and compares the effects. */
 export const FORMAT_WITHOUT_HASHES = 2;
 

@@ -23,6 +23,8 @@ export interface TraceSubject {
   readonly form?: NamedForm;
   /** The machine of a node of the trace's cluster, in one of its versions. */
   machineOf(header: TraceHeader<Scenario>, node: number, version: number): AnyMachine;
+  /** How a node starts in this version, if "as version N" says too little. @internal */
+  describeVersion?(version: number): string | undefined;
   /** The input of a start. @throws Error when the line cannot be read. */
   bootOf(line: StartLine): Boot<unknown>;
   /** The input of a turn. @throws Error when the line cannot be read. */

@@ -1,48 +1,13 @@
-/**
- * A simulated operator who takes full and incremental backups on any node, with the production code, into a backup store that
- * sometimes fails. A backup ends when its node crashes. After the faults have ended, one more backup must succeed.
- *
- * A backup begins with a cut: the phase in which the node fixes one consistent time for all partitions. During the cut the
- * operator also overwrites and extends its own keys, because such writes destroy a key's state at the backup's timestamp.
- */
+/** A simulated operator who takes backups on any node, again and again. After the faults have ended, one more backup must succeed. */
 
-import { captureBackup } from '../../../core/backup/capture.js';
-import { chooseParent } from '../../../core/backup/catalog.js';
-import {
-  answerCut,
-  followCut,
-  isBehind,
-  lacksReplicas,
-  needsLease,
-  requestsOfCut,
-  startCut,
-  type Cut,
-  type Images,
-} from '../../../core/backup/cut.js';
-import { encodeManifest, manifestName, type Manifest } from '../../../core/backup/manifest.js';
-import { descendsFrom, recordOfBackup } from '../../../core/backup/taken.js';
-import { hexadecimal } from '../../../core/collections/hexadecimal.js';
-import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
-import type { Clocks } from '../../../core/machine/machine.js';
-import { revision, type NodeId } from '../../../core/machine/units.js';
-import type { NodeState } from '../../../core/node/state.js';
-import type { ClientAnswer, Operation } from '../../../core/operations/command.js';
-import { KeyValueCode, SetFlag } from '../../../core/operations/key-value-command.js';
-import { backupLearnerWrite } from '../../../core/placement/backup-learners.js';
-import { headOf, mapIn, partitionsOf, rangesOf } from '../../../core/placement/partition-map.js';
-import { META_GROUP } from '../../../core/placement/roster.js';
 import type { RunContext } from '../../system/system.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
-import { ask } from '../../world/client-link.js';
-import { callAt, nodeOf, nodesInUse, PropertyBroken } from '../../world/state.js';
+import { callAt, nodesInUse } from '../../world/state.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';
-import { mainStateOf } from '../threads/machine.js';
-import type { ThreadHooks } from '../threads/run-hooks.js';
-import { answerNeed, catalogOf, memoryHost, type MemoryHost } from './memory-host.js';
-import { asProperty, type BackupModel, type TakenBackup } from './rules.js';
-import { OPERATOR_SPACE } from './scenarios.js';
+import type { BackupModel } from './rules.js';
+import { createBackupTaker, type TakerParts } from './taker.js';
 
 export interface BackupOperator {
   /** Wraps an observer of the nodes, so that a running backup follows the steps of its node. */
@@ -54,247 +19,39 @@ export interface BackupOperator {
   check(): void;
 }
 
-/** A backup under way. */
-interface Attempt {
-  readonly node: NodeId;
-  readonly cut: Cut;
-  readonly host: MemoryHost;
-  readonly committed: readonly number[];
-  /** The backups that the cluster had recorded when this one began. */
-  readonly recorded: ReadonlySet<string>;
-  /** By group: the time at which the backup's request to that group is sent again, if it has no answer. */
-  readonly askAgainUs: Map<number, number>;
-  readonly giveUpUs: number;
-  readonly isLast: boolean;
-  /**
-   * The time of the next renewal of the lease under which the node gets replicas of the partitions that it lacks; 0 if it has no
-   * such lease.
-   */
-  renewUs: number;
-}
-
 const MS = 1_000;
-const ASK_AGAIN_MS = 500;
-const CUT_TIMEOUT_MS = 8_000;
-const RECALL_MS = 7;
-const LEASE_MS = 4_000;
 const BACKUPS_PER_RUN = 20;
-const OWN_KEYS = 4;
-const CLUSTER = 'simulated';
 
 export function createBackupOperator(
   scenario: KeyValueScenario,
   model: BackupModel,
   context: RunContext,
-  threads?: Pick<ThreadHooks, 'recall' | 'keepHome'>,
+  threads?: TakerParts['threads'],
 ): BackupOperator {
-  const { partitions, ranges } = scenario.settings;
   const random = streamOf(scenario.seed, 'backups');
   let draws = 0;
   const below = (bound: number): number => drawBelow(random, bound, (draws += 1));
-  const files = new Map<string, Uint8Array>();
-  const taken: TakenBackup[] = [];
-  /** The ids of the backups whose record the cluster has acknowledged. */
-  const recorded = new Set<string>();
-  const clocks = new Map<NodeId, Clocks>();
-  let world: NodeWorld;
-  let attempt: Attempt | undefined;
-  let begun = 0;
+  const taker = createBackupTaker(scenario, context, { below, committed: () => model.committed(), threads });
+  const { files, taken } = taker;
   let isDone = false;
 
-  const later = (ms: number, call: () => void): void => callAt(world, world.nowUs + ms * MS, call);
-
-  function rest(): void {
-    attempt = undefined;
-    threads?.keepHome(undefined);
-    if (!isDone)
-      later(1 + below(world.calm ? 200 : Math.ceil((2 * scenario.calm.atMs) / BACKUPS_PER_RUN)), begin);
+  function rest(world: NodeWorld): void {
+    const ms = 1 + below(world.calm ? 200 : Math.ceil((2 * scenario.calm.atMs) / BACKUPS_PER_RUN));
+    callAt(world, world.nowUs + ms * MS, () => begin(world));
   }
 
-  function begin(): void {
+  function begin(world: NodeWorld): void {
     const nodes = world.calm ? world.nodes.filter(({ calm }) => calm) : nodesInUse(world);
-    beginOn(nodes[below(Math.max(1, nodes.length))], 0);
-  }
-
-  /** Begins a backup on the node. A backup needs all Raft groups on the main thread, so this first waits until they have moved there. */
-  function beginOn(node: NodeWorld['nodes'][number] | undefined, waitedMs: number): void {
-    const now = node && clocks.get(node.id);
-    if (node?.state === undefined || now === undefined || waitedMs > CUT_TIMEOUT_MS) return rest();
-    threads?.keepHome(node.id);
-    // An order to move a group may still wait in the node's inbox.
-    if (threads !== undefined && (!threads.recall(node.id) || node.inbox.length > 0))
-      return later(RECALL_MS, () => beginOn(node, waitedMs + RECALL_MS));
-    const host = memoryHost(files);
-    const cut = startCut(
-      mainStateOf(node.state),
-      now,
-      { partitions, readsMap: scenario.settings.node.meta },
-      (image) => {
-        host.pins[image] = new Map(nodeOf(world, node.id).disk.durable);
-      },
-    );
-    const committed = model.committed();
-    // The last backup gets a longer timeout. It must succeed, and slow disks and links stay slow after the faults.
-    const giveUpUs = world.nowUs + (world.calm ? 4 : 1) * CUT_TIMEOUT_MS * MS;
-    attempt = {
-      node: node.id,
-      cut,
-      host,
-      committed,
-      recorded: new Set(recorded),
-      askAgainUs: new Map(),
-      giveUpUs,
-      isLast: world.calm,
-      renewUs: 0,
-    };
-    poll(attempt, 0);
-  }
-
-  /**
-   * Sends the requests that the backup needs until it has its images of the node's state. The intervals between polls grow, so
-   * that a slow backup does not fill the Raft logs.
-   */
-  function poll(own: Attempt, round: number): void {
-    const { node, cut, askAgainUs } = own;
-    if (attempt !== own || (cut.images === undefined && world.nowUs > own.giveUpUs)) return rest();
-    if (cut.images !== undefined) return capture(own, cut.images);
-    for (const request of requestsOfCut(cut)) {
-      if (world.nowUs < (askAgainUs.get(request.group) ?? 0)) continue;
-      askAgainUs.set(request.group, world.nowUs + ASK_AGAIN_MS * MS);
-      ask(world, node, request.call, (answer) => {
-        if (answer.reason === undefined) askAgainUs.delete(request.group);
-        if (attempt === own) answerCut(cut, request, answer as ClientAnswer);
-      });
-    }
-    if (lacksReplicas(cut)) context.reach('backup by a node that lacks partitions');
-    if (needsLease(cut) && world.nowUs >= own.renewUs) {
-      own.renewUs = world.nowUs + (LEASE_MS / 4) * MS;
-      writeLease(own, LEASE_MS);
-    }
-    if (!world.calm) ask(world, node, { operation: drawWrite() }, () => undefined);
-    later(1 + below(2 + ((round * round) >>> 2)), () => poll(own, round + 1));
-  }
-
-  function writeLease({ node, cut }: Attempt, leaseMs?: number): void {
-    const operation = backupLearnerWrite(cut.state.identity?.member ?? node, leaseMs);
-    ask(world, node, { operation, isInternal: true }, () => undefined);
-  }
-
-  function drawWrite(): Operation {
-    const key = `${OPERATOR_SPACE}${ranges === undefined ? '-' : '/'}${below(OWN_KEYS)}`;
-    const expiresMs = 200 + below(20_000);
-    const kind = below(8);
-    if (kind < 2) return { type: 'Extend', key, expiresMs };
-    if (kind === 2) return { type: 'Delete', key };
-    const value = new Uint8Array(below(4) === 0 ? 600 : 2).fill(below(256));
-    // In two seeds of three, half of the keys are written without keeping their old versions.
-    const flags = /[02]$/.test(key) && scenario.seed % 3 !== 0 ? SetFlag.noRevision : SetFlag.set;
-    const set = { type: 'Set', key, value, flags, compareValue: null, compareRevision: revision(0) } as const;
-    return kind < 6 ? { ...set, expiresMs } : set;
-  }
-
-  function capture(own: Attempt, images: Images): void {
-    threads?.keepHome(undefined);
-    if (own.renewUs > 0) writeLease(own);
-    const identity = { cluster: CLUSTER, clusterId: images.after.identity?.cluster ?? '' };
-    const choice = below(4) === 0 ? undefined : chooseParent(catalogOf(files), identity, undefined);
-    if (choice?.parent !== undefined && isBehind(images, choice.parent.timeMs))
-      throw new PropertyBroken(
-        'backups have all earlier commits',
-        `node ${own.node} is behind the last backup`,
-      );
-    if (
-      choice?.parent !== undefined &&
-      own.recorded.has(choice.parent.id) &&
-      !descendsFrom(images, choice.parent)
-    )
-      throw new PropertyBroken(
-        'backups have all earlier commits',
-        `node ${own.node} has no record of the last backup`,
-      );
-    const task = captureBackup(images, {
-      id: `00000000-0000-4000-8000-${hexadecimal((begun += 1), 12)}`,
-      requested: choice === undefined ? 'Full' : 'Incremental',
-      parent: choice?.parent,
-      substitution: null,
-      cluster: CLUSTER,
-      node: own.node,
-      createdMs: begun,
-      partBytes: [100, 2_000, 1 << 20][below(3)] as number,
+    taker.take(world, nodes[below(Math.max(1, nodes.length))]?.id, (backup) => {
+      isDone = backup?.isInCalm === true;
+      if (!isDone) rest(world);
     });
-    const failsAt = !own.isLast && below(8) === 0 ? below(4) : Infinity;
-    let puts = 0;
-    let next = asProperty(() => task.next());
-    const proceed = (): void => {
-      if (attempt !== own) return rest();
-      for (let count = 0; next.done !== true; count += 1) {
-        if (count === 50) return later(1 + below(20), proceed);
-        if (next.value.type === 'Put' && (puts += 1) > failsAt) return rest();
-        const given = answerNeed(own.host, next.value);
-        next = asProperty(() => task.next(given));
-      }
-      record(own, next.value, choice?.parent);
-      publish(own, images, next.value);
-    };
-    proceed();
-  }
-
-  function record({ node, cut }: Attempt, manifest: Manifest, parent: Manifest | undefined): void {
-    const operation = recordOfBackup(cut.state, manifest, parent);
-    if (operation === undefined) return;
-    ask(world, node, { operation, isInternal: true }, (answer) => {
-      if ((answer as ClientAnswer).code === KeyValueCode.set) recorded.add(manifest.id);
-    });
-  }
-
-  function publish({ committed, isLast }: Attempt, images: Images, manifest: Manifest): void {
-    files.set(manifestName(manifest.id), encodeManifest(manifest, undefined));
-    const { before, after } = images;
-    const map = mapIn(partitions, radixGet(after.groups, META_GROUP)?.partition);
-    taken.push({
-      manifest,
-      committed,
-      before: indexesOf(before),
-      after: indexesOf(after),
-      ranges: rangesOf(map),
-    });
-    if (headOf(map).move !== undefined) context.reach('backup during a move');
-    if (partitionsOf(map).length > partitions) context.reach('backup of split ranges');
-    context.reach(manifest.parent === null ? 'full backup' : 'incremental backup');
-    if (images.late.size > 0) context.reach('key changed during a cut');
-    isDone = isLast;
-    rest();
   }
 
   return {
-    around: (observer) => ({
-      started(node, boot, step, version) {
-        observer.started(node, boot, step, version);
-        clocks.set(node, boot.now);
-      },
-      stepped(node, before, turn, step, bent) {
-        observer.stepped(node, before, turn, step, bent);
-        clocks.set(node, turn.now);
-        if (attempt?.node === node) followCut(attempt.cut, step, turn.now);
-      },
-      synced: (node, writes) => observer.synced(node, writes),
-      crashed(node) {
-        observer.crashed(node);
-        if (attempt?.node === node) attempt = undefined;
-      },
-    }),
-    start(opened) {
-      world = opened;
-      rest();
-    },
+    around: (observer) => taker.around(observer),
+    start: rest,
     unfinished: () => Number(!isDone),
     check: () => model.check({ files, taken, below, reach: (feature) => context.reach(feature) }),
   };
-}
-
-/** The log index that the node has applied in each group, by group id. */
-function indexesOf({ groups }: NodeState): readonly number[] {
-  const indexes: number[] = [];
-  radixForEach(groups, ({ partition }, group) => void (indexes[group] = partition.applied));
-  return indexes;
 }

@@ -5,7 +5,7 @@ import { partitionOf } from '../../../core/backup/cut.js';
 import { foundingIdentity } from '../../../core/backup/founding.js';
 import { restoreChain, type RestorePlan } from '../../../core/backup/restore.js';
 import { mapForEach } from '../../../core/collections/ordered-map.js';
-import { monotonicMs, wallMs, writeNumber, type GroupId, type NodeId } from '../../../core/machine/units.js';
+import { monotonicMs, wallMs, type GroupId, type NodeId } from '../../../core/machine/units.js';
 import { createNode } from '../../../core/node/node.js';
 import type { KeyEntry, KeyVersion, ValueReference } from '../../../core/operations/entries.js';
 import type { Value } from '../../../core/operations/key-value-command.js';
@@ -19,7 +19,7 @@ import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
 import { decodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import { applyWrite, bootRecords } from '../../world/disk.js';
 import { PropertyBroken } from '../../world/state.js';
-import { createKeyPages } from '../check/key-pages.js';
+import { createKeyPages, everythingOn } from '../check/key-pages.js';
 import { finishTask, memoryHost, type MemoryHost } from './memory-host.js';
 
 export interface RestoredPartition {
@@ -58,8 +58,7 @@ export function restoreAndStart(files: MemoryHost['files'], plan: RestorePlan): 
     stored: bootRecords(host.disk),
   });
   const pages = createKeyPages();
-  const changes = [...host.disk.durable].map(([key, value]) => ({ type: 'Put', key, value }) as const);
-  pages.note([{ type: 'Persist', write: writeNumber(1), changes }]);
+  pages.note([everythingOn(host.disk)]);
 
   const read = (group: GroupId): RestoredPartition => {
     const whole = pages.whole(partitionOf(state, group));

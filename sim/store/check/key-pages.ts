@@ -7,10 +7,13 @@ import { forEachLoaded } from '../../../core/collections/paged-map.js';
 import { radixForEach, radixSet } from '../../../core/collections/radix-array.js';
 import { sha256 } from '../../../core/collections/sha256.js';
 import type { Page } from '../../../core/collections/tree-node.js';
+import { writeNumber } from '../../../core/machine/units.js';
+import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeEffect } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import { withPageLoaded } from '../../../core/wire/records/leaf-pages.js';
+import type { Disk } from '../../world/disk.js';
 import { PropertyBroken } from '../../world/state.js';
 
 export interface KeyPages {
@@ -19,6 +22,12 @@ export interface KeyPages {
   /** The state with all its pages loaded. */
   whole(partition: PartitionState): PartitionState;
   wholeNodes<Node extends { readonly state: NodeState | undefined }>(nodes: readonly Node[]): readonly Node[];
+}
+
+/** The write that would put all these records on a disk, for a disk that no node has written. */
+export function everythingOn({ durable }: Disk<Stored>): NodeEffect {
+  const changes = [...durable].map(([key, value]) => ({ type: 'Put', key, value }) as const);
+  return { type: 'Persist', write: writeNumber(1), changes };
 }
 
 export function createKeyPages(): KeyPages {

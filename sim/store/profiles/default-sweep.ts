@@ -55,11 +55,27 @@ const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
 
 const profileTurns = takeTurns(
   'profiles',
-  spread(profileNames.filter((name) => name !== 'lasting').map((name) => [name, SHARES[name] ?? 1] as const)),
+  spread(
+    profileNames
+      .filter((name) => name !== 'lasting' && name !== 'operator')
+      .map((name) => [name, SHARES[name] ?? 1] as const),
+  ),
 );
+
+/** The operator gets one seed of each block of this size, from a profile with at least `LARGE_SHARE`. */
+const OPERATOR_ONE_OF = 10;
+const LARGE_SHARE = 3;
 
 /** The profile of a seed in the default sweep. */
 export function profileOfSeed(seed: number): ProfileName {
+  const first = seed - (Math.max(0, seed - 1) % OPERATOR_ONE_OF);
+  const spare = Array.from({ length: OPERATOR_ONE_OF }, (_, i) => first + i).findLast(
+    (each) => (SHARES[turnOfSeed(each)] ?? 1) >= LARGE_SHARE,
+  );
+  return seed === spare ? 'operator' : turnOfSeed(seed);
+}
+
+function turnOfSeed(seed: number): ProfileName {
   const profile = profileTurns(seed);
   if (profile !== 'mixed') return profile;
   // In each block of seeds, the last turn of `mixed` goes to `lasting`. So its conditions can take turns by the block.
@@ -97,6 +113,7 @@ export function sweepScenario(seed: number): KeyValueScenario {
   const profile = profileOfSeed(seed);
   if (profile === 'lasting') return lastingScenario(seed, blockOf(seed));
   // These profiles choose their own length and options.
+  if (profile === 'operator') return profileScenario(profile, seed);
   if (profile === 'limits' || profile === 'commit-recovery')
     return disturbBursts(profileScenario(profile, seed));
   const drawn = profileScenario(profile, seed, pacesOfSeed(seed));

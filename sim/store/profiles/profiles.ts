@@ -49,6 +49,7 @@ export const FOCUSED_PROFILES: readonly ProfileName[] = profileNames.filter(
       'commit-recovery',
       'yielding',
       'backups',
+      'operator',
       'ranges',
       'range-transactions',
       'placement',

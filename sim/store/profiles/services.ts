@@ -13,6 +13,7 @@ import { ABOUT_LASTING } from '../../faults/lasting-storms.js';
 import { lastingScenario } from '../lasting-faults.js';
 import { reachLimits } from '../limits/parts.js';
 import { monthsScenario } from '../months/scenario.js';
+import { operatedScenario } from '../operator/scenario.js';
 import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
 import { withTrueDrift } from '../leases.js';
@@ -207,6 +208,11 @@ const PROFILES = {
       'Other profiles in turn, with an operator who takes backups. Each is restored and compared with the logs.',
     change: ({ seed }): KeyValueScenario => takeBackups(withOptions(oneOf(BACKUP_BASES, seed))),
   },
+  operator: {
+    about:
+      'An operator follows the guides: a cluster grows from one node, replaces members, loses folders and is restored twice.',
+    change: operatedScenario,
+  },
   ranges: {
     about:
       'Ranges are split and merged under writes, expiries, holds and scans, with crashes between the steps.',
@@ -279,7 +285,8 @@ export function profileScenario(name: ProfileName, seed: number, paces?: number)
   const storm = withFeatures(stormScenario(seed));
   const focused = kinds === undefined ? storm : ofKinds(storm, kinds);
   const whole = change === undefined ? focused : change(focused);
-  if (whole.settings.months === true || whole.calm.lasting !== undefined) return whole;
+  const { months, guides } = whole.settings;
+  if (months === true || guides !== undefined || whole.calm.lasting !== undefined) return whole;
   const cut = paces === undefined ? whole : cutTo(paces, whole, isPlanned);
   return withTrueDrift(kind === undefined ? cut : underStorm(kind, cut));
 }

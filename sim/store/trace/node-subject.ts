@@ -14,6 +14,7 @@ import { drawRaft, type Drawing } from '../../trace/drawing.js';
 import type { TraceHeader } from '../../trace/record.js';
 import type { StateField, TraceSubject } from '../../trace/subject.js';
 import { unfoldCollection } from '../../trace/unfold.js';
+import { describeFlags } from '../operator/flags.js';
 import type { KeyValueScenario } from '../settings.js';
 import { keyValueSystem } from '../system.js';
 import { hashOfStep } from '../threads/hash.js';
@@ -128,6 +129,7 @@ export const nodeSubject: TraceSubject = {
   machineOf({ scenario }: TraceHeader<KeyValueScenario>, node: number, version: number): NodeMachine {
     return keyValueSystem().machineOf(scenario)(nodeId(node), version);
   },
+  describeVersion: describeFlags,
   bootOf: decodeBoot,
   turnOf: decodeTurn,
   hashOf: hashOfStep,
