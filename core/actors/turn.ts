@@ -71,13 +71,15 @@ export type MemoryLimits = Pick<FullNodeOptions, 'maxKeyBytesInMemory' | 'maxVal
 export interface Shared {
   readonly member: NodeId;
   readonly time: ClusterTime;
-  /** The voters of the cluster, whose clocks count. Absent before cluster version 9. @internal */
-  readonly voters?: readonly NodeId[];
+  /** The voters of the cluster, whose clocks count. @internal */
+  readonly voters: readonly NodeId[];
   readonly isDiskLow: true | undefined;
   /** True if this node campaigns later than others, so that they win elections. See `Membership`. */
   readonly reluctant: boolean;
   readonly upgrade: Upgrade | undefined;
   readonly retention?: RetentionPolicies;
+  /** When a restored or recovered cluster first ran. @internal */
+  readonly startedMs?: number;
   /** @internal */
   readonly fullNodes?: readonly FullNode[];
   /** Whether the cluster has a partition map. */
@@ -191,6 +193,8 @@ export interface LeaderView {
 }
 
 export interface MembershipView {
+  /** This node campaigns later than others. That is true of each node that the roster does not have. */
+  readonly reluctant: boolean;
   /** The newest roster that this node knows to be agreed; undefined as long as the members never changed. */
   readonly roster: Roster | undefined;
   /** The newest roster that was in the log when the node started, committed or not. It is used to find the other nodes. */
@@ -198,6 +202,8 @@ export interface MembershipView {
   /** Absent in a cluster that began at the current version. */
   readonly upgrade?: Upgrade;
   readonly retention?: RetentionPolicies;
+  /** When a restored or recovered cluster first ran. @internal */
+  readonly startedMs?: number;
   /** @internal */
   readonly isDatabaseDamaged?: boolean;
   /** @internal */
@@ -215,6 +221,8 @@ export interface FullNode {
 export interface IdentityView {
   readonly phase: 'seeking' | 'checking' | 'running' | 'refused';
   readonly cluster: string;
+  /** How many nodes with empty folders would create a cluster by this node's flags. */
+  readonly foundsWith: number;
   /** The roster version in which this node joined the cluster with its present data folder. */
   readonly since: number;
 }

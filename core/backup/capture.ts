@@ -8,17 +8,17 @@ import { isLater, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.j
 import { groupId, revision, type GroupId } from '../machine/units.js';
 import type { KeyEntry, KeyVersion } from '../operations/entries.js';
 import { longestOf } from '../partition/locks.js';
-import { waitCovering } from './lock-wait.js';
 import { hasRemovedAfter } from '../partition/dead/removed.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import type { LockEntry } from '../partition/lock-entry.js';
 import { isPlaceholder, revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
+import { withOwedSkip } from '../partition/sequence-skip.js';
 import { isReference } from '../partition/value-reference.js';
 import { CLUSTER_VERSIONS, hasFeature, versionInUse } from '../versions/cluster-version.js';
 import type { KeyChange } from '../watches/change.js';
 import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/stored-maps.js';
 import { forEachArchived, openArchiveReader, type ArchiveReader } from './archive-reader.js';
-import { endOfMillisecond, type Images } from './cut.js';
+import { endOfMillisecond, partitionOf, type Images } from './cut.js';
 import { forEachHashedKey } from './hashed-keys.js';
 import { bytesOf, entryOf, nextEntry, openCursor, openImage, type Image } from './image.js';
 import { spacesByHome, splitSpacesOf } from './layout.js';
@@ -65,11 +65,13 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const writer = startParts(plan.id, partBytes, plan.isPacked);
   const { layout, removed } = images;
   const policyVersions = policyVersionsOf(images);
-  const lockWaitMs = hasHeldLocks(images) ? yield* lockWaitOf(images) : 0;
+  const heldLeaseMs = yield* longestHeldLease(images);
+  const longestLeaseMs = longestLeaseOf(images);
   const ofCluster = {
     ...(removed && { removed }),
     ...(policyVersions.length > 0 && { policyVersions }),
-    ...(lockWaitMs > 0 && { lockWaitMs }),
+    ...(heldLeaseMs > 0 && { heldLeaseMs }),
+    ...(longestLeaseMs > 0 && { longestLeaseMs }),
   };
   const spaces = spacesByHome(layout);
   const counts = { keys: 0 };
@@ -200,36 +202,47 @@ function changed(current: KeyVersion | undefined, change: KeyChange): KeyVersion
 }
 
 /** Captures the fencing tokens, and the holders. A state that is newer than the timestamp does no harm. */
-function* captureLocks({ images, after, since, writer }: Capture): Task<void> {
+function* captureLocks({ after, since, writer }: Capture): Task<void> {
   const locks = openCursor(after, STORED_LOCKS, '');
   for (let seen = 1; yield* nextEntry(locks); seen += 1) {
     const lock = locks.value as LockEntry;
     const { fencingToken, lastModified, owner, lapsed } = lock;
-    const held = owner !== null && !lapsed && hasHeldLocks(images) && { expiresMs: longestOf(lock) };
+    const held = owner !== null && !lapsed && { expiresMs: longestOf(lock) };
     if (held || isLater(lastModified, since))
       yield* writeRecord(writer, { type: 'Lock', name: locks.key, fencingToken, ...held });
     if (seen % LOCKS_BETWEEN_PAUSES === 0) yield PAUSE;
   }
 }
 
-function hasHeldLocks({ after }: Images): boolean {
-  return hasFeature(after.membership, 'locksInBackups');
+/** 0 for none. A node may apply the first parameters before it uses cluster version 10 itself. */
+function longestLeaseOf({ layout, after }: Images): number {
+  if (!hasFeature(after.membership, 'partitionParameters')) return 0;
+  let longestMs = 0;
+  for (let number = 1; number <= layout.partitions; number += 1)
+    longestMs = Math.max(longestMs, partitionOf(after, groupId(number)).parameters?.longestLeaseMs ?? 0);
+  return longestMs;
 }
 
-function* lockWaitOf({ layout, after }: Images): Task<number> {
-  let waitMs = 0;
+/** Release 0.8.0 waits for this lease without asking the operator. A longer lease blocks only its own lock there. */
+const MAX_HELD_LEASE_MS = 600_000;
+
+/** It covers the leases from before cluster version 10. */
+function* longestHeldLease({ layout, after }: Images): Task<number> {
+  let longestMs = 0;
   for (let number = 1; number <= layout.partitions; number += 1) {
     const locks = openCursor(openImage('after', after, groupId(number)), STORED_LOCKS, '');
     for (let seen = 1; yield* nextEntry(locks); seen += 1) {
-      waitMs = waitCovering(waitMs, longestOf(locks.value as LockEntry));
+      const leaseMs = longestOf(locks.value as LockEntry);
+      if (leaseMs <= MAX_HELD_LEASE_MS) longestMs = Math.max(longestMs, leaseMs);
       if (seen % LOCKS_BETWEEN_PAUSES === 0) yield PAUSE;
     }
   }
-  return waitMs;
+  return longestMs;
 }
 
 /** Captures all sequences, even in an incremental backup, because a deleted sequence leaves no trace. */
 function* captureSequences({ images, before, after, writer }: Capture): Task<void> {
+  const partition = partitionOf(images.after, after.group);
   const earlier = openCursor(before, STORED_SEQUENCES, '');
   const later = openCursor(after, STORED_SEQUENCES, '');
   let hasEarlier = yield* nextEntry(earlier);
@@ -242,7 +255,8 @@ function* captureSequences({ images, before, after, writer }: Capture): Task<voi
       isInEarlier ? earlier.value : undefined,
       isInLater ? later.value : undefined,
     );
-    if (entry !== undefined) yield* writeRecord(writer, { type: 'Sequence', entry });
+    if (entry !== undefined)
+      yield* writeRecord(writer, { type: 'Sequence', entry: withOwedSkip(partition, entry) });
     if (isInEarlier) hasEarlier = yield* nextEntry(earlier);
     if (isInLater) hasLater = yield* nextEntry(later);
   }

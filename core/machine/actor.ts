@@ -1,7 +1,6 @@
 /** The contract of a user's actor. `createMachine` makes a machine of several. */
 
 import type { Draft } from 'immer';
-import type { Added } from './added.js';
 import type { Clocks } from './machine.js';
 
 /** A message names the actor that gets it. */
@@ -27,6 +26,8 @@ export interface Actor<
   readonly durable?: boolean;
   /** Instead of `durable`: only these fields survive a crash. Each is written when it changes, under the key `actor.field`. A long list is written entry by entry, unless you wrap the machine. */
   readonly durableFields?: readonly (keyof State & string)[];
+  /** The former `durableFields`, whose stored values a start deletes. A node does not start if it has stored a field that neither list names. */
+  readonly droppedFields?: readonly string[];
   start?(state: Draft<State>, context: ContextOf<Message, Answer, Timer>): void;
   /** Handles a client's request; `context.reply(token, …)` answers, now or later. One actor of a machine has this function. */
   request?(
@@ -75,13 +76,12 @@ export interface ActorContext<Message, Answer> {
 }
 
 /** An `ActorContext` with named timers, random numbers and the list of the other nodes. */
-export interface ProtocolContext<Message, Answer, Timer extends string = string>
-  extends
-    ActorContext<Message, Answer>,
-    Added<{
-      /** The nodes to which this one has a link: `neighbours` of `createMachine`, or else `peers`. */
-      readonly neighbours: readonly number[];
-    }> {
+export interface ProtocolContext<Message, Answer, Timer extends string = string> extends ActorContext<
+  Message,
+  Answer
+> {
+  /** The nodes to which this one has a link: `neighbours` of `createMachine`, or else `peers`. */
+  readonly neighbours: readonly number[];
   /** All nodes but this one. */
   readonly peers: readonly number[];
   /** Calls `timeout` of this actor once, after `ms` milliseconds. It replaces the actor's timer of that name. A crash drops it. */

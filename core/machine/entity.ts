@@ -2,7 +2,6 @@
 
 import { isDraftable, type Draft } from 'immer';
 import { dataCodec, type DataCodec } from '../data/codec.js';
-import type { Added } from './added.js';
 import type { Arbitrary } from './arbitrary.js';
 import type { Access, Caller } from './caller.js';
 import {
@@ -30,7 +29,7 @@ export interface EntityDefinition<State, Message, Reply, Context = EntityContext
   readonly name: string;
   /** The state before the first message: an object, an array, a `Map` or a `Set`. */
   readonly initial: State;
-  /** Handles one message by changing the draft. It must be pure, and it cannot wait. If it throws, nothing changes. */
+  /** Handles one message by changing the state in place. It must be pure, and it cannot wait. If it throws, nothing changes. */
   receive(state: Draft<State>, message: Message, context: Context): void;
   /** Validates the messages of clients. The handler gets the schema's output. Messages of timers and entities are not checked. Without it, clients may send anything that has no field `result`. */
   readonly schema?: Schema<NoInfer<Message>>;
@@ -139,11 +138,10 @@ export interface EntityAtId {
 }
 
 /** A type of entity, as `defineEntity` returns it. Give it to a node, a client and the simulator. */
-export type Entity<State = unknown, Message = unknown, Reply = unknown, Event = unknown> = Added<{
+export type Entity<State = unknown, Message = unknown, Reply = unknown, Event = unknown> = {
   /** The entity with this id, for `send` and `call`. */
   of(id: string): Target<Message, Reply>;
-}> &
-  EntityDefinition<State, Message, Reply, TestContext<Message, Reply, Event>> &
+} & EntityDefinition<State, Message, Reply, TestContext<Message, Reply, Event>> &
   AnyEntity;
 
 /**

@@ -9,6 +9,7 @@ import { DEFAULT_NODE_OPTIONS, type FullNodeOptions } from '../settings/options.
 const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   node: undefined,
   voters: undefined,
+  named: undefined,
   addresses: undefined,
   storages: undefined,
   checksIdentity: undefined,
@@ -19,8 +20,6 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   limits: undefined,
   ephemeralBytes: undefined,
   sessionValueBytes: undefined,
-  savesTurns: undefined,
-  usesBackgroundLane: undefined,
 };
 
 /** The same options, with all fields in one order. */

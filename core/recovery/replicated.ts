@@ -69,10 +69,10 @@ export function recoverReplica(
     transactions: [],
     messages: [],
     uncheckedEntities: [],
-    locks: [],
     sequences: [],
   };
-  return { replica, index: log.lastIndex, report };
+  const term = Math.max(...survivors.map(({ raft }) => raft.term));
+  return { replica, index: log.lastIndex, term, report };
 }
 
 function survivorOf(folder: Folder<Stored>): Survivor {

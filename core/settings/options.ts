@@ -24,6 +24,8 @@ export interface NodeOptions extends NodeTuning {
    * cluster. They apply until the log has a newer configuration.
    */
   readonly voters: readonly NodeId[];
+  /** The nodes of `--peers` at this start, if the folder has stored other `voters`. @internal */
+  readonly named?: readonly NodeId[];
   /** Where each of the voters listens for the others, in their order; absent where the host needs none. */
   readonly addresses?: readonly string[];
   /** The id of each voter's data folder, in their order; absent if identities are not checked. The node fills it in itself. */
@@ -71,13 +73,6 @@ export interface NodeOptions extends NodeTuning {
 export interface ThreadedNodeOptions extends NodeOptions {
   /** How many threads may have groups, the main thread included; absent for one. */
   readonly threads?: number;
-  /**
-   * The host supports `Send.after`: it holds messages back until a write is durable. The node then uses that, and offers
-   * `mayWait`, to need fewer turns. Only such a node uses `appendFallbackMs`, with which a commit can need a timer.
-   */
-  readonly savesTurns?: boolean;
-  /** The node marks its background work with `inBackground`, and its log does not wait for that. Servers set it. */
-  readonly usesBackgroundLane?: boolean;
 }
 
 /** Options that have every setting. */
@@ -94,7 +89,7 @@ export const DEFAULT_NODE_OPTIONS: Omit<FullNodeOptions, 'node' | 'voters' | 'ad
 export function withDefaultTuning(options: NodeOptions): FullNodeOptions {
   const optional = OPTIONAL_TUNABLES.map((name) => [name, options[name] ?? DEFAULT_TUNING[name]]);
   const full = { ...options, ...Object.fromEntries(optional) } as FullNodeOptions;
-  const sparesNone = full.savesTurns !== true || full.retryWindow < LEAST_WINDOW_TO_SPARE;
+  const sparesNone = full.retryWindow < LEAST_WINDOW_TO_SPARE;
   return sparesNone && full.appendFallbackMs > 0 ? { ...full, appendFallbackMs: 0 } : full;
 }
 
@@ -209,6 +204,13 @@ function problemsWithMembers(options: FullNodeOptions): readonly string[] {
   const joins = voters.length === 0 && meta;
   if (options.checksIdentity === true) {
     if (!meta) problems.push('checksIdentity needs meta: the roster records the data folder of each member');
+    const without = voters.filter(
+      (node) => node !== options.node && options.bootstrapWithout?.includes(node),
+    );
+    if (without.length > 0 && 2 * without.length >= voters.length)
+      problems.push(
+        `bootstrapWithout (--bootstrap-without) must leave a majority of the ${voters.length} nodes, because fewer cannot elect a leader: name fewer nodes`,
+      );
     const large = [options.node, ...voters].find((node) => node >= FIRST_REJOINED_ID);
     if (large !== undefined) {
       problems.push(

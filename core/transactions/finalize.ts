@@ -87,7 +87,7 @@ function freeze(turn: SessionTurn, waiters: readonly Waiter[]): void {
   const isLocked = session.options.locking === 'pessimistic' && onlySets !== 'blind';
   const isBlind = !isLocked && parts.some(({ reads, writes }) => reads.length < writes.length);
   const isOneRound =
-    turn.context.oneRoundCommits === true && !isBlind && mayTakeOneRound(parts, turn.context.limits);
+    turn.context.isContended !== true && !isBlind && mayTakeOneRound(parts, turn.context.limits);
   const commit = commitFrom({
     transaction: session.id,
     parts,
@@ -178,7 +178,7 @@ function partsOf(turn: SessionTurn): Frozen {
     const participant =
       context.map === undefined ? view.participant : participantOf(turn, key, view.participant);
     const part = partAt(participant);
-    if (observed) part.reads.push(observationOf(view, context.validatesExpiry === true));
+    if (observed) part.reads.push(observationOf(view));
     if (staged === undefined) return;
     part.writes.push(staged);
     if (session.lastKey !== undefined && key !== session.lastKey) return;

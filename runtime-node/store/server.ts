@@ -52,7 +52,7 @@ import { watchLeadership } from './observe/leader-watch.js';
 import { watchMembership } from './observe/member-watch.js';
 import { watchStall } from './observe/stall-watch.js';
 import type { RetentionNode } from './retention/node.js';
-import { openServerData, type ServerData } from './server-data.js';
+import { openServerData, refuseUnsafeFlags, type ServerData } from './server-data.js';
 import { warnOfLargeCache } from './memory.js';
 import { nodeOptionsOf, SERVER, type ServerOptions } from './server-options.js';
 import { openServerPeers, type PeerHooks, type ServerPeers } from './server-peers.js';
@@ -210,8 +210,13 @@ async function openServices(opened: Opened): Promise<Services> {
     threads: nodeOptions.threads ?? 1,
     ...security.status(),
   });
-  const nodeService = createNodeService(nodeOptions, surroundings, opened.clientUrlOf, log, threads, () =>
-    transport.whyRefused(),
+  const nodeService = createNodeService(
+    nodeOptions,
+    surroundings,
+    opened.clientUrlOf,
+    log,
+    threads,
+    transport,
   );
   const memoryBytes = memoryLimit(options.memoryBytes);
   const watchSettings = watchSettingsOf(options.limits ?? {}, memoryBytes);
@@ -317,6 +322,12 @@ function run(
     },
     parts,
   );
+  refuseUnsafeFlags(nodeOptions, host.state());
+  // The request is rejected only when the node stops.
+  transport.followProcesses((node) => {
+    if (nodeOptions.checksIdentity === true)
+      host.request(hostRequest({ type: 'ReportProcess', node })).catch(() => undefined);
+  });
   late.host = host;
   late.halt = () => {
     host.stop();

@@ -32,7 +32,7 @@ export interface KeyValueSettings {
   readonly guides?: OperatorSettings;
   /** Whether the deletes among the `services` operations erase their keys, including the history, while an operator compacts the nodes. */
   readonly erases?: boolean;
-  /** Whether deletes and extensions have conditions too. A cluster with a pending upgrade would refuse them. */
+  /** Whether deletes and extensions have conditions too. */
   readonly conditions?: boolean;
   /** An operator changes the retention policies; absent for none. */
   readonly policies?: boolean;
@@ -47,13 +47,6 @@ export interface KeyValueSettings {
    * (`months/run-hooks.ts`).
    */
   readonly months?: boolean;
-  /**
-   * Whether hosts save turns of the state machine: they send acknowledgements themselves, and keep events that change nothing
-   * until the next turn. If absent, every event causes a turn.
-   */
-  readonly savesTurns?: boolean;
-  /** Whether checkpoints and separated values are written through a second queue of the disk, as on a real server. See `NodeOptions`. */
-  readonly usesBackgroundLane?: boolean;
   /** The settings of the nodes' simulated threads. If absent, every node has one thread. */
   readonly threads?: ThreadSettings;
   /** Whether the nodes host entities and workflows, which have clients of their own. */
@@ -143,7 +136,6 @@ export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 /** The values that turn the optional features of a node off. Every scenario names these settings. */
 export const WITHOUT_FEATURES = {
   hotRevisions: MAX_HISTORY,
-  oneRoundCommits: 0,
   scriptLockWaitMs: 0,
   maxJoinedWrites: 1,
   versionsPerBlock: 0,
@@ -156,6 +148,7 @@ export type NodeSettings = Pick<FullTuning, keyof typeof WITHOUT_FEATURES> &
     NodeOptions,
     | 'node'
     | 'voters'
+    | 'named'
     | 'addresses'
     | 'zone'
     | 'storages'

@@ -33,7 +33,7 @@ test.each(ALL_RELEASES)(
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await restart(cluster, client, CURRENT);
     await expectAll(client);
-    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":16');
+    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":17');
     await expect.poll(() => readdirSync(cluster.folderOf(1)), { timeout: 60_000 }).toContain('records');
     const kinds = () => readdirSync(join(cluster.folderOf(1), 'records')).map((name) => extname(name));
     await expect.poll(kinds, { timeout: 60_000 }).toContain('.history');
@@ -50,6 +50,7 @@ test.each([
   { version: 6, format: 6 },
   { version: 7, format: 7 },
   { version: 8, format: 8 },
+  { version: 9, format: 9 },
 ] as const)(
   'a backup of cluster version $version is restored, alone and with the backups that build on it',
   async ({ version, format }) => {
@@ -66,7 +67,7 @@ test.each([
     await restart(cluster, client, releaseProgram(version));
     await fill(client);
     await post(cluster, '/v1/backups/full');
-    await using first = await restore(store, true);
+    await using first = await restore(store);
     await expectAll(first);
 
     await restart(cluster, client, CURRENT);
@@ -78,20 +79,24 @@ test.each([
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await client.keys.set('finalized', 'yes');
     await post(cluster, '/v1/backups/incremental');
-    expect(formats()).toEqual([format, 8, 9]);
-    expect((await verify(release)).text).toContain('has format 9');
+    expect(formats()).toEqual([format, 9, 10]);
+    expect((await verify(release)).text).toContain('has format 10');
 
-    await using node = await restore(store, false);
+    await using node = await restore(store);
     await expectAll(node);
     expect(await node.keys.getText('pending', { revision: 0 })).toBe('yes');
     expect(await node.keys.getText('finalized')).toBe('yes');
   },
 );
 
-async function restore(store: string, lacksLeases: boolean) {
+async function restore(store: string) {
   const target = join(await temporaryFolder(), 'new');
   const flags = ['--backup-store', store, '--to', target, '--nodes', '1', '--cluster', 'wavetank-new'];
-  const { code, text } = await run(['restore', ...flags]);
-  expect([code, text.includes('which locks were held')], text).toEqual([0, lacksLeases]);
+  // Only the earlier release has granted a lock, and it did not record the lease.
+  expect(await run(['restore', ...flags])).toMatchObject({
+    code: 1,
+    text: expect.stringContaining('--lock-wait'),
+  });
+  expect(await run(['restore', ...flags, '--lock-wait', '0'])).toMatchObject({ code: 0 });
   return startEmbedded({ folder: join(target, 'node-1'), partitions: 2, cluster: 'wavetank-new' });
 }

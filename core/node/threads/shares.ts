@@ -6,7 +6,6 @@ import { clockRules } from '../../actors/clocks.js';
 import { partitionCount } from '../../actors/lease-room.js';
 import type { MemoryLimits, Shared } from '../../actors/turn.js';
 import { monotonicMs } from '../../machine/units.js';
-import { isEnabled } from '../../versions/cluster-version.js';
 import type { NodeState } from '../state.js';
 import type { NodeTurn } from '../turn.js';
 import type { Usage } from './state.js';
@@ -61,7 +60,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
   const { shared: told } = state;
   if (told === undefined && !hasMoved) return;
   const { isDiskLow } = consensus;
-  const { reluctant, upgrade, retention, fullNodes } = membership.state;
+  const { reluctant, upgrade, retention, startedMs, fullNodes } = membership.state;
   const hasMap = (hosting.state?.mapVersion ?? 0) > 0;
   const isSame =
     told !== undefined &&
@@ -69,6 +68,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
     told.reluctant === reluctant &&
     told.upgrade === upgrade &&
     told.retention === retention &&
+    told.startedMs === startedMs &&
     told.fullNodes === fullNodes &&
     told.hasMap === hasMap &&
     told.time.source === time.source &&
@@ -89,11 +89,12 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
   const shared: Shared = {
     member: options.node,
     time,
-    ...(isEnabled(turn, 'keyDates') && { voters: clockRules(turn).voters }),
+    voters: clockRules(turn).voters,
     isDiskLow,
     reluctant,
     upgrade,
     ...(retention && { retention }),
+    ...(startedMs !== undefined && { startedMs }),
     ...(fullNodes && { fullNodes }),
     hasMap,
     ...(partitionCount(turn) !== turn.options.partitions && { partitions: partitionCount(turn) }),

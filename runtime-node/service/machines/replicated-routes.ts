@@ -56,8 +56,10 @@ function describe(answer: Answer): ChangeAnswer | MembersAnswer {
     membershipVersion: 'rosterVersion' in answer ? answer.rosterVersion : 0,
     retryable: false,
   };
-  if (answer.type === 'Refused')
-    return { ...done, outcome: 'Refused', refusal: 'InvalidInput', reason: answer.reason };
+  if (answer.type === 'Refused') {
+    const refusal = answer.code === 'limitReached' ? 'CouldFoundAgain' : 'InvalidInput';
+    return { ...done, outcome: 'Refused', refusal, reason: answer.reason };
+  }
   if (answer.type === 'Retry')
     return {
       ...done,
@@ -77,7 +79,8 @@ function describe(answer: Answer): ChangeAnswer | MembersAnswer {
     members: answer.members.map(({ node, address, role, votes, isAlive, heardMsAgo, lag }) => ({
       nodeId: node,
       endpoint: address,
-      role: role === 'voter' ? 'Voter' : 'Learner',
+      role: role === 'learner' ? 'Learner' : 'Voter',
+      ...(role === 'leaving' && { leaving: true }),
       priority: 1,
       joinedVersion: 0,
       storage: null,

@@ -16,6 +16,8 @@ const FEW_ENTRIES = {
   snapshotPercentOfRecords: 0,
   keepEntries: 0,
   maxKeepEntries: 0,
+  // A spared follower would need a snapshot, and its digest would then not count.
+  appendFallbackMs: 0,
 };
 
 const noCopies: Filter = ({ message }) => !/CopyAsk/.test(message.type);
@@ -136,18 +138,6 @@ describe('a replica whose state differs', () => {
 
     cluster.pass(3_000);
     expect(valuesIn(cluster)).toEqual(['right', 'right', 'right']);
-  });
-
-  it('is left alone while the upgrade is pending', () => {
-    const cluster = start(3, { clusterVersion: 8, meta: true });
-    falsify(cluster, 2);
-
-    cluster.pass(5_000, (one) => {
-      expect(JSON.stringify(one.message)).not.toContain('DigestNote');
-      return true;
-    });
-
-    expect(outvoted(cluster)).toEqual([]);
   });
 });
 

@@ -1,6 +1,12 @@
 import { expect, it } from 'vitest';
 
-import { refusedByTokens, TOKENS_PER_TERM, withTokensOf } from '../../../core/actors/ephemeral-tokens.js';
+import {
+  refusedByTokens,
+  TOKENS_PER_RESERVATION,
+  TOKENS_PER_TERM,
+  tokensToReserve,
+  withTokensOf,
+} from '../../../core/actors/ephemeral-tokens.js';
 import { LockCode, type ClientAnswer, type Operation } from '../../../core/index.js';
 import { term, wallMs } from '../../../core/machine/units.js';
 import { NOTHING_REMOVED } from '../../../core/partition/dead/removed.js';
@@ -28,7 +34,7 @@ it('the tokens of an ephemeral lock grow across a restart', () => {
   expect(answer(node, { ...ACQUIRE, ephemeral: true })).toMatchObject({ fencingToken: TOKENS_PER_TERM });
 });
 
-it('after a restore they begin above the time', () => {
+it('in a cluster that release 0.8.0 has restored, they begin above the time', () => {
   const restored = { ...EMPTY_PARTITION, removed: { ...NOTHING_REMOVED, needsLeastToken: true as const } };
 
   const { removed } = withTokensOf(EMPTY_PARTITION, term(2), restored, wallMs(5_000));
@@ -38,20 +44,36 @@ it('after a restore they begin above the time', () => {
 
 it('a leader gives no token of the next term, and none that is not exact', () => {
   const refusal = (leastToken: number, firstToken: number) =>
-    refusedByTokens({ ...EMPTY_PARTITION, removed: { ...NOTHING_REMOVED, leastToken, firstToken } }, ACQUIRE);
+    refusedByTokens({
+      operation: ACQUIRE,
+      ephemeral: { ...EMPTY_PARTITION, removed: { ...NOTHING_REMOVED, leastToken, firstToken } },
+      replicated: EMPTY_PARTITION,
+      term: term(1),
+    });
 
   expect(refusal(0, TOKENS_PER_TERM - 1)).toBeUndefined();
   expect(refusal(0, TOKENS_PER_TERM)?.reason).toContain('restart');
   expect(refusal(2 ** 53, 0)?.outcome.code).toBe(LockCode.errored);
 });
 
-it('no claim enters the log while the upgrade is pending', () => {
-  const node = startReadyNode({ clusterVersion: 8 });
+it('after a restore, a leader gives only reserved tokens, and the next leader begins above them', () => {
+  const span = TOKENS_PER_RESERVATION;
+  const replicated = (reservedTokens: number) => ({
+    ...EMPTY_PARTITION,
+    parameters: { startedMs: 1, reservedTokens },
+  });
+  const grant = (firstToken: number, reservedTokens: number) => ({
+    operation: ACQUIRE,
+    ephemeral: { ...EMPTY_PARTITION, removed: { ...NOTHING_REMOVED, firstToken } },
+    replicated: replicated(reservedTokens),
+    term: term(1),
+  });
 
-  const granted = answer(node, { ...ACQUIRE, claim: 7 });
-
-  expect(granted).toMatchObject({ code: LockCode.locked, grantedMs: 60_000 });
-  expect(granted).not.toHaveProperty('isClaimed');
-  expect(answer(node, { ...ACQUIRE, claim: 8 })).toMatchObject({ grantedMs: 0 });
-  expect(answer(node, { type: 'ReleaseLock', ...LOCK, claim: 7 })?.code).toBe(LockCode.mustRetry);
+  expect(tokensToReserve(grant(span / 2 - 1, 0))).toBe(0);
+  expect(tokensToReserve(grant(span / 2, 0))).toBe(span);
+  expect(refusedByTokens(grant(span, 0))?.outcome.code).toBe(LockCode.mustRetry);
+  expect(refusedByTokens(grant(2 * span - 1, span))).toBeUndefined();
+  expect(withTokensOf(EMPTY_PARTITION, term(2), replicated(span), wallMs(0)).removed?.leastToken).toBe(
+    2 * span,
+  );
 });

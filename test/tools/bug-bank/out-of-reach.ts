@@ -3,6 +3,18 @@
 /** Unit tests find each of these. */
 export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'waiting-node-counted-on',
+  'other-cluster-heard',
+  'other-cluster-addressed',
+  'new-process-trusted',
+  'founders-outgrown',
+  'replaced-founders-found-again',
+  'joining-node-founds',
+  'replicated-stranger-counts',
+  'replicated-founders-found-again',
+  'leaving-voter-refuses',
+  'leaving-voter-dropped-early',
+  'removed-node-abandons-sessions',
+  'removed-node-finds-no-leader',
   'unknown-command-retried',
   'ready-without-vote',
   'stop-counts-on-empty-node',
@@ -14,10 +26,15 @@ export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'leaders-oscillate',
   'leaders-spread-in-vain',
   'backup-on-abandoned-parent',
+  'restore-grants-ephemeral-locks',
+  'restored-terms-outrun-the-time',
+  'second-restore-repeats-sequences',
+  'log-replayed-with-own-window',
+  'grown-window-trusted',
   'burst-of-scripts-in-sessions',
 ];
 
-export const OUT_OF_REACH = `No scenario turns a voter into a learner, so none finds demoted-forgotten.
+export const OUT_OF_REACH = `Only a voter that leaves becomes a learner, so few seeds can find demoted-forgotten.
 Unit tests find these mistakes, which the default sweep may miss:
 - ${FOUND_BY_UNIT_TESTS.join(', ')}
 - those of entities that need a full outbox, a refused message, a reused idempotency key or changed steps of a workflow

@@ -135,6 +135,8 @@ const REFUSALS: Record<AdminRefusal | Parameters<typeof refusedAnswer>[0], strin
   NotUpgraded: 'The upgrade of the cluster is not complete.',
   Draining: 'The node first hands over its replicas. Retry later.',
   DrainInProgress: 'Another node is handing over its replicas. Retry later.',
+  CouldFoundAgain:
+    'The `--peers` of a member would name no majority of the larger cluster. Restart it with `--join`.',
   Held: 'A snapshot hold protects the history of the key.',
   Unauthorized: 'The node answered HTTP 401. Only commands and the client give this name.',
   Forbidden: 'The node answered HTTP 403. Only commands and the client give this name.',
@@ -156,6 +158,7 @@ const BACKUPS: Record<BackupOutcome, string> = {
     'Only from `wavetank restore`: the store has backups of several clusters. Give the id of one.',
   CorruptArtifact: 'A file of the backup is damaged.',
   TargetOutsideCoverage: 'The backups do not cover the requested time.',
+  NeedsLockWait: 'The longest lease of the old cluster is unknown, or above an hour. Give `lockWaitMs`.',
   ExactCheckpointUnavailable: 'The state at the requested time is not completely known.',
   UnsupportedFormat: 'This version cannot read the backup.',
 };
