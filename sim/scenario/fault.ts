@@ -356,7 +356,7 @@ export const OPERATOR_STEPS = [
   'lose a folder',
   'back up',
   'restore',
-  'restore on each computer',
+  'restore from a copy',
   'restore to one node',
   'restore beside an old node',
 ] as const;

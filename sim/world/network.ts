@@ -174,7 +174,7 @@ export function cutLink(network: Network, from: number, to: number, fault: strin
 }
 
 /** Loses the messages in flight, so that later ones do not wait behind them. */
-function breakConnection(link: Link, fault?: string): void {
+export function breakConnection(link: Link, fault?: string): void {
   link.connection += 1;
   link.brokenBy = fault;
   link.lastArrivalUs = 0;

@@ -5,12 +5,14 @@ import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import { isIdentityMessage } from '../../../core/node/member-mail.js';
 import type { NodeState } from '../../../core/node/state.js';
+import { whyNotStart } from '../../../core/raft/founders.js';
 import type { RunContext } from '../../system/system.js';
 import { hashValue } from '../../trace/state-hash.js';
 import { nodeOf, PropertyBroken } from '../../world/state.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import { kindOf } from '../message-info.js';
 import type { NodeWorld } from '../replicas.js';
+import { GUIDES_WORK } from './member-commands.js';
 
 export const ONE_CLUSTER = 'no second cluster is founded';
 export const CLUSTERS_APART = 'clusters ignore each other';
@@ -45,6 +47,7 @@ export function createClusterRules(worldOf: () => NodeWorld, context: RunContext
     started(node, { stored }, step) {
       const isNew = !stored.some(({ value }) => value.type === 'Identity' && value.cluster !== '');
       if (isNew && clusterOf(step.state) !== '') checkFounding(node, clusterOf(step.state));
+      checkFlags(node, step.state);
       noteSent(step);
     },
     stepped(node, before, turn, step) {
@@ -69,6 +72,13 @@ export function createClusterRules(worldOf: () => NodeWorld, context: RunContext
     synced: () => undefined,
     crashed: () => undefined,
   };
+}
+
+/** The operator changes flags only when a refusal asks for it. So no host may refuse them at a start. */
+function checkFlags(node: NodeId, { identity, membership }: NodeState): void {
+  const members = membership.book?.members.length ?? identity?.named.length ?? 0;
+  const why = whyNotStart(node, identity?.foundsWith ?? 0, members);
+  if (why !== undefined) throw new PropertyBroken(GUIDES_WORK, `node ${node} does not start: ${why}`);
 }
 
 function clusterOf({ identity }: NodeState): string {

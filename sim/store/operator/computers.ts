@@ -1,12 +1,14 @@
 /** What the operator does on the computers. A node that it has stopped is `idle`, so no fault starts it again. */
 
 import type { NodeId } from '../../../core/machine/units.js';
+import { hostRequest } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import { endFaults } from '../../faults/calm.js';
 import { readClocks } from '../../world/clock.js';
 import { crashNode, swapDisk } from '../../world/crashes.js';
-import { nodeOf } from '../../world/state.js';
-import { startSpare } from '../../world/turns.js';
+import { breakConnection, linkOf } from '../../world/network.js';
+import { callAt, nodeOf } from '../../world/state.js';
+import { receiveRequest, startSpare } from '../../world/turns.js';
 import type { NodeWorld } from '../replicas.js';
 import { versionWith } from './flags.js';
 
@@ -26,11 +28,15 @@ interface Start {
   readonly folder?: Folder;
 }
 
-/** Stops the node if it runs, and starts it. */
+/** Stops the node if it runs, and starts it. No message from or to its earlier process arrives after that. */
 export function start(world: NodeWorld, id: NodeId, { peers, folder }: Start): void {
   const node = nodeOf(world, id);
   stop(world, id);
   if (folder !== undefined) swapDisk(world, id, folder);
+  for (const other of world.nodes) {
+    breakConnection(linkOf(world.network, id, other.id));
+    breakConnection(linkOf(world.network, other.id, id));
+  }
   if (peers !== undefined) {
     node.version = versionWith(peers);
     node.machine = world.machineOf(id, node.version);
@@ -39,6 +45,15 @@ export function start(world: NodeWorld, id: NodeId, { peers, folder }: Start): v
   // The calm has healed only the nodes that were in use.
   const { calm } = world.settings;
   if (world.calm && calm !== undefined) endFaults(world, calm);
+}
+
+/** Tells the other nodes of a new process under this id, as their transports do before its first message. */
+export function reportProcess(world: NodeWorld, node: NodeId): void {
+  callAt(world, world.nowUs, () => {
+    for (const other of world.nodes)
+      if (other.id !== node)
+        receiveRequest(world, other, hostRequest({ type: 'ReportProcess', node }), () => undefined);
+  });
 }
 
 export function runningNodes({ nodes }: NodeWorld): readonly NodeId[] {

@@ -4,6 +4,7 @@ import type { NodeId } from '../../../core/machine/units.js';
 import { isAdminAnswer, type MembersReport } from '../../../core/messages/admin.js';
 import { PropertyBroken } from '../../world/state.js';
 import { hearOrder, toCommand } from '../members.js';
+import { start } from './computers.js';
 import { askOnce, insist, oneOf, type Surroundings, type Task } from './tasks.js';
 
 export const GUIDES_WORK = 'the guides work';
@@ -20,11 +21,21 @@ export function changeMembers(at: Surroundings, endpoints: readonly NodeId[], ch
   return insist(at, function* () {
     const answer = yield* askOnce(at, oneOf(at, endpoints), { admin });
     if (answer === undefined || !isAdminAnswer(answer)) return undefined;
+    if (answer.refusal === 'CouldFoundAgain') {
+      for (const node of answer.nodes ?? []) yield* restartWithJoin(at, node);
+      return undefined;
+    }
     const heard = hearOrder(answer);
     if (heard === 'refused')
       throw new PropertyBroken(GUIDES_WORK, `a change of the members is refused: ${answer.reason}`);
     return heard === 'done' ? answer.version : undefined;
   });
+}
+
+function* restartWithJoin(at: Surroundings, node: NodeId): Task {
+  start(at.world, node, { peers: [] });
+  yield* listMembers(at, [node], (report) => isMade(report, 0));
+  at.reach('a member was restarted with --join');
 }
 
 /** Returns the first report that `accepts`. */

@@ -25,7 +25,7 @@ import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '.
 import type { KeyValueScenario, OperatorSettings } from '../settings.js';
 import { createApplication } from './application.js';
 import { createClusterRules } from './cluster-rules.js';
-import { runningNodes } from './computers.js';
+import { reportProcess, runningNodes } from './computers.js';
 import { createLedger } from './ledger.js';
 import { planStep, type Site } from './steps.js';
 import { insist, oneOf, runTask, surroundingsOf, waitFor, type Surroundings, type Task } from './tasks.js';
@@ -62,12 +62,14 @@ export function beginOperated(
     application,
     ledger,
     taker,
+    store: { files: taker.files, notes: [] },
     longestLeaseMs: Math.max(0, ...own.leasesMs),
   };
   const isFirst = (): boolean => site.restores === 0;
   const observer: NodeObserver = {
     started(node, boot, step, version) {
       ofClusters.started(node, boot, step, version);
+      reportProcess(world, node);
       // The flags of a node change none of the settings that its rules depend on.
       if (isFirst()) ofFirstCluster.started(node, boot, step, 0);
       else pages.note([everythingOn(nodeOf(world, node).disk), ...step.effects]);

@@ -104,7 +104,7 @@ const ROOM = {
 const REPLACEMENTS = ['replace a member', 'replace a member late', 'replace a dead member'] as const;
 const RESTORES = [
   'restore',
-  'restore on each computer',
+  'restore from a copy',
   'restore to one node',
   'restore beside an old node',
 ] as const;

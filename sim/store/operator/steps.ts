@@ -13,7 +13,7 @@ import type { Application } from './application.js';
 import { EMPTY_FOLDER, runningNodes, start, stop, wallClocks } from './computers.js';
 import type { Kept, Ledger } from './ledger.js';
 import { changeMembers, isMade, listMembers, type Change } from './member-commands.js';
-import { restoreFolder, type RestoreFlags } from './restore-command.js';
+import { restoreFolder, type BackupStore, type RestoreFlags } from './restore-command.js';
 import { insist, oneOf, pause, waitFor, type Surroundings, type Task } from './tasks.js';
 
 export const VOTERS_SERVE = 'a node serves for as long as it votes';
@@ -30,6 +30,7 @@ export interface Site {
   readonly application: Application;
   readonly ledger: Ledger;
   readonly taker: BackupTaker;
+  readonly store: BackupStore;
   /** The longest lease that the application asks for. */
   readonly longestLeaseMs: number;
 }
@@ -68,7 +69,7 @@ export function planStep(
     case 'back up':
       return { task: backUp(at, site) };
     case 'restore':
-    case 'restore on each computer':
+    case 'restore from a copy':
     case 'restore to one node':
       return backup && { task: restore(at, site, backup, kind) };
     case 'restore beside an old node': {
@@ -165,20 +166,18 @@ function* restore(
   const { leastMs, mostMs } = wallClocks(world);
   yield* pause(at, mostMs - leastMs);
 
-  const voters = (kind === 'restore to one node' ? [1] : backup.members).map((_, i) => nodeId(i + 1));
+  const voters = kind === 'restore to one node' ? [nodeId(1)] : backup.members.toSorted((a, b) => a - b);
+  site.restores += 1;
   const flags: RestoreFlags = {
     backup: backup.id,
     voters,
-    number: (site.restores += 1),
-    isApart: kind === 'restore on each computer',
+    token: `restore ${site.restores}`,
     // No backup can know of a lease that was first asked for after it.
     lockWaitMs: backup.kept.longestLeaseMs < longestLeaseMs ? longestLeaseMs : undefined,
   };
-  const nowMs = wallClocks(world).leastMs;
-  const startRestored = (node: NodeId): void => {
-    const folder = restoreFolder(site.taker.files, flags, node, nowMs);
-    start(world, node, { peers: voters, folder });
-  };
+  const store = kind === 'restore from a copy' ? { ...site.store, notes: [] } : site.store;
+  const startRestored = (node: NodeId): void =>
+    start(world, node, { peers: voters, folder: restoreFolder(store, flags, node) });
   [site.members, site.used] = [voters, voters];
   for (const node of voters) if (node !== missed) startRestored(node);
   if (missed !== undefined) {

@@ -76,8 +76,7 @@ const KINDS = Object.keys({
   Reshape: 0,
   Transfer: 0,
   HandOver: 0,
-  OperatorStep: 0,
-} satisfies Record<Exclude<Exclude<Fault, ProgramFault>['type'], 'MessageFault'>, 0>);
+} satisfies Record<Exclude<Exclude<Fault, ProgramFault>['type'], 'MessageFault' | 'OperatorStep'>, 0>);
 
 const FAULT_EFFECTS = [
   ...['Isolate', 'Deafen', 'Mute', 'Split', 'Partial', 'Bridge', 'Flap', 'Lag', 'bandwidth'],
