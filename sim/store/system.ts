@@ -22,7 +22,7 @@ import { typesOf } from './message-types.js';
 import { beginMonths } from './months/run-hooks.js';
 import { changesOf, nodeOptionsOf } from './node-options.js';
 import { flagsOf } from './operator/flags.js';
-import { beginOperated } from './operator/run-hooks.js';
+import { beginOperated, OPERATOR_GOALS } from './operator/run-hooks.js';
 import { STORE_ON_PAGE } from './playground.js';
 import { FOCUSED_PROFILES, scenarioOf } from './profiles/profiles.js';
 import { beginRun } from './run-hooks.js';
@@ -78,7 +78,7 @@ export function keyValueSystem(
     storm: (seed) => scenarioOf('storm', seed),
     flavours: FOCUSED_PROFILES.map((name) => (seed) => scenarioOf(name, seed)),
     sometimes: MUST_REACH,
-    rareGoals: [...LIMIT_GOALS, ...APPEND_GOALS],
+    rareGoals: [...LIMIT_GOALS, ...APPEND_GOALS, ...OPERATOR_GOALS],
     parcels: { kindOf, bytesOf, typesOf },
     isState: isStateKey,
     toolHooks: STORE_ON_PAGE,

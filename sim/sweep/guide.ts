@@ -242,6 +242,8 @@ function skewsClocks({ type }: Fault): boolean {
  */
 function strangers(from: Scenario, to: Scenario): readonly Fault[] {
   if (from.nodes !== to.nodes || from.spares !== to.spares) return [];
+  // The steps of an operator need their own settings, and those rule out some other faults.
+  if ([...from.faults, ...to.faults].some(({ type }) => type === 'OperatorStep')) return [];
   const groups = groupsNamed(to);
   return from.faults.filter(
     (fault) =>

@@ -29,6 +29,8 @@ export interface RealCluster {
   start(node: number, more?: readonly string[]): void;
   /** A founder starts with `--join` in place of `--peers` from its next start on. */
   joinFromNowOn(node: number, seed: number): void;
+  /** The node starts with this `--peers` from its next start on, as after a restore. */
+  setPeers(node: number, list: string): void;
   /** The node runs this `main.js` from its next start on. */
   setProgram(node: number, main: string): void;
   /** SIGTERM; returns when the process is gone, with its exit code. */
@@ -118,9 +120,12 @@ export async function createRealCluster(
   const seeds = firstOnes.map(peerAddress).join(',');
   const running = new Map<number, ChildProcess>();
   const seedsOf = new Map(nodes.slice(founders).map((node) => [node, seeds]));
+  const peersOf = new Map<number, string>();
   const flagsOf = (node: number): readonly string[] => {
     const own = seedsOf.get(node);
-    return own === undefined ? ['--peers', peers] : ['--join', own, '--advertise', peerAddress(node)];
+    return own === undefined
+      ? ['--peers', peersOf.get(node) ?? peers]
+      : ['--join', own, '--advertise', peerAddress(node)];
   };
   const programs = new Map<number, string>();
   const output: string[] = [];
@@ -168,6 +173,10 @@ export async function createRealCluster(
     },
     stop: (node) => end(node, 'SIGTERM'),
     joinFromNowOn: (node, seed) => void seedsOf.set(node, peerAddress(seed)),
+    setPeers(node, list) {
+      seedsOf.delete(node);
+      peersOf.set(node, list);
+    },
     setProgram: (node, main) => void programs.set(node, main),
     kill: async (node) => void (await end(node, 'SIGKILL')),
     pause: (node) => void running.get(node)?.kill('SIGSTOP'),

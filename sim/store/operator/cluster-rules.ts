@@ -54,13 +54,15 @@ export function createClusterRules(worldOf: () => NodeWorld, context: RunContext
       const cluster = clusterOf(before);
       if (cluster === '' && clusterOf(step.state) !== '') checkFounding(node, clusterOf(step.state));
       noteSent(step);
+      const strangers = step.state.identity?.strangers;
+      if (strangers !== before.identity?.strangers && strangers?.some(({ why }) => why === 'other cluster'))
+        context.reach('a node met another cluster');
       const isForeign = (event: NodeEvent): boolean =>
         event.type === 'MessageReceived' &&
         !isIdentityMessage(event.message) &&
         (origins.get(event.message) ?? cluster) !== cluster;
       const foreign = cluster === '' ? undefined : turn.events.find(isForeign);
       if (foreign?.type !== 'MessageReceived') return;
-      context.reach('a message of another cluster');
       const events = turn.events.filter((event) => !isForeign(event));
       const without = nodeOf(worldOf(), node).machine.step(before, { ...turn, events });
       if (hashOfDeeds(without) === hashOfDeeds(step)) return;

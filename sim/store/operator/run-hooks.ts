@@ -30,6 +30,14 @@ import { createLedger } from './ledger.js';
 import { planStep, type Site } from './steps.js';
 import { insist, oneOf, runTask, surroundingsOf, waitFor, type Surroundings, type Task } from './tasks.js';
 
+/** The coverage points that a long sweep must reach. */
+export const OPERATOR_GOALS: readonly string[] = [
+  'a member was restarted with --join',
+  'a replaced member served before its successor ran',
+  'a node met another cluster',
+  'a second restore',
+];
+
 interface Waiting {
   readonly step: FaultOf<'OperatorStep'>;
   readonly begun: (node?: number) => void;

@@ -5,7 +5,6 @@ import type { Fault, OperatorStepKind } from '../../scenario/fault.js';
 import { machinesOf } from '../../scenario/scenario.js';
 import type { Problem } from '../../scenario/shape.js';
 import { drawBelow, drawOne, streamOf } from '../../world/chance.js';
-import { hostFeaturesOf } from '../features.js';
 import { withTrueDrift } from '../leases.js';
 import { clusterShapeOf } from '../profiles/variations.js';
 import { movedTo } from '../run-length.js';
@@ -49,7 +48,6 @@ export function operatedScenario(storm: KeyValueScenario): KeyValueScenario {
     nodes,
     spares: MACHINES - nodes,
     settings: {
-      ...hostFeaturesOf(settings),
       partitions: pick('operated partitions', [1, 1, 2]),
       keys: 1,
       readPercent: 0,

@@ -4,9 +4,13 @@ import type { KeyValueScenario } from '../settings.js';
 import { drawOne, streamOf } from '../../world/chance.js';
 import type { ThreadSettings } from './settings.js';
 
-/** The scenario with 2 to `most` threads on each node. Without `most`, the limit is drawn, and some starts have one thread. */
+/**
+ * The scenario with 2 to `most` threads on each node. Without `most`, the limit is drawn, and some starts have one thread. The nodes
+ * of an operator who follows the guides keep their one thread.
+ */
 export function withThreads(scenario: KeyValueScenario, most?: number): KeyValueScenario {
   const { seed, settings, faults } = scenario;
+  if (settings.guides !== undefined) return scenario;
   const stream = streamOf(seed, 'fault', 'threads');
   const { electionTimeoutMs } = settings.node;
   // Some checks of runs without faults allow no delays, so their threads get only short delays, and no stalls or crashes.

@@ -109,7 +109,9 @@ describe('what the examples of the documentation say holds', () => {
 });
 
 describe('what is drawn is a scenario that can be run', () => {
-  it.each(FAULT_KINDS.filter((kind) => !PROGRAM_FAULTS.includes(kind)))('with a fault %s', (kind) => {
+  const kinds = FAULT_KINDS.filter((kind) => !PROGRAM_FAULTS.includes(kind) && kind !== 'OperatorStep');
+
+  it.each(kinds)('with a fault %s', (kind) => {
     const faults = (at: Cluster): fc.Arbitrary<readonly Fault[]> =>
       fc.tuple(fault({ ...at, spares: 2, messageTypes: ['Append'] }, kind));
     fc.assert(
