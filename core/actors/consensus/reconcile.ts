@@ -156,12 +156,9 @@ export function reconcileGroup<Image>(turn: RaftTurn<Image>, roster: Roster, isP
     !isPurging || (raft.peers[placeOf(raft.peers, node)]?.match ?? 0) >= index;
   const next = nextMembers(config, wanted, (node) => isLevel(turn, node) && isAdded(node));
   if (next === undefined) return 'under way';
-  // A follower that has the whole log counts as up even in probe mode, because in an idle group it may stay in that mode.
-  const isUp = (node: NodeId): boolean =>
-    isLevel(turn, node) ||
-    (raft.peers[placeOf(raft.peers, node)]?.match === raft.log.lastIndex && hasHeardFrom(turn, node));
   // A new leader assumes at first that every peer is alive. So require that a majority of the new voters has really answered: the
   // change must not remove a live voter and keep a dead voter.
+  const isUp = (node: NodeId): boolean => isLevel(turn, node);
   if (isPurging && 2 * next.voters.filter(isUp).length <= next.voters.length) return 'under way';
   if (!next.voters.includes(raft.self) && hasVote(config, raft.self)) {
     // A leaving leader would lead without being counted, and then leave the group leaderless. A member that stays is a better
@@ -193,7 +190,9 @@ export function isLevel<Image>(turn: RaftTurn<Image>, node: NodeId): boolean {
   const { raft, context } = turn;
   if (node === raft.self) return true;
   const progress = raft.peers[placeOf(raft.peers, node)];
-  if (progress === undefined || progress.mode !== 'replicate') return false;
+  if (progress === undefined) return false;
+  // A follower that has the whole log counts even in probe mode, because in an idle group it may stay in that mode.
+  if (progress.mode !== 'replicate' && progress.match < raft.log.lastIndex) return false;
   if (!hasHeardFrom(turn, node)) return false;
   return raft.log.lastIndex - progress.match <= context.options.maxPromotionLag;
 }
