@@ -67,6 +67,7 @@ export function checkGroups(
       group.raft,
       maxPromotionLag,
       nowMs - ofNode.electionTimeoutMs,
+      isOutvoted(group),
     );
     replicas.noteChanges(historyOf(id), id);
     checkVoteAsked(historyOf(id), known?.raft, group.raft);

@@ -18,6 +18,7 @@ import { isQuorum } from './quorum.js';
  * Called for every changed state, after the rules that record committed entries.
  *
  * @param silentSinceMs a peer that was last heard at this time or before has been silent for an election timeout.
+ * @param mustResign whether the node may not lead any more, because its state differs from that of the majority.
  */
 export function checkConfigurations(
   history: GroupHistory,
@@ -25,6 +26,7 @@ export function checkConfigurations(
   after: Raft,
   maxPromotionLag = Number.POSITIVE_INFINITY,
   silentSinceMs = Number.NEGATIVE_INFINITY,
+  mustResign = false,
 ): void {
   noteCommitted(history, before, after);
   const same =
@@ -37,7 +39,7 @@ export function checkConfigurations(
     checkCommitted(history, after);
   }
   checkRole(before, after);
-  if (before?.role === 'leader') checkStays(before, after, silentSinceMs);
+  if (before?.role === 'leader' && !mustResign) checkStays(before, after, silentSinceMs);
   if (after.role === 'leader') checkLeader(history, before, after);
   if (before?.role === 'leader' && before.configs !== after.configs)
     checkNewcomers(before, after, maxPromotionLag);
