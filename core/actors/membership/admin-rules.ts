@@ -226,6 +226,13 @@ export function isDone({ committed, voters, outgoing, learners }: GroupReport, r
   return committed && isAsWanted({ voters, outgoing, learners, learnersNext: [] }, membersWanted(roster));
 }
 
+/** Whether each leader has the wanted members, although it may not have committed them, or anything else in its term. */
+export function lacksOnlyCommits(surveys: readonly MemberSurvey[], roster: Roster): boolean {
+  return [...newestReports(surveys).values()].every(({ report }) =>
+    isDone({ ...report, committed: true }, roster),
+  );
+}
+
 /** Checks only the nodes to be promoted now. A node that is added as a voter becomes one when it has caught up. */
 function notCaughtUp(
   change: ChangeMembers,

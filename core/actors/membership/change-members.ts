@@ -11,7 +11,7 @@ import { isEnabled } from '../../versions/cluster-version.js';
 import { KeyValueCode } from '../../operations/command.js';
 import type { Turn } from '../turn.js';
 import { groupView, rosterOf } from '../views.js';
-import { changedRoster, changeOfMembers, obstacleTo, type Judged } from './admin-rules.js';
+import { changedRoster, changeOfMembers, lacksOnlyCommits, obstacleTo, type Judged } from './admin-rules.js';
 import { maintainAt } from './groups-to-reconcile.js';
 import { knowsNewestRoster, writeRoster } from './roster-writing.js';
 import type { AdminTask, MemberSurvey, MembershipActor } from './state.js';
@@ -45,9 +45,9 @@ export function changeMembers(
   const isPassing = obstacle?.type === 'Refused' && obstacle.refusal === 'ChangeInProgress';
   const draining = obstacle === undefined || isPassing ? drainFor(turn, command, reports) : undefined;
   // With a partition map, groups are created and change their leaders at any time. Such an obstacle passes soon, so retry instead
-  // of refusing, as for a drain in progress.
-  const mayPass =
-    draining === undefined ? isPassing && mapVersion(partition) > 0 : draining.refusal === 'Draining';
+  // of refusing, as for a drain in progress. So does a group that has the wanted members, and only waits for a commit.
+  const passesSoon = isPassing && (mapVersion(partition) > 0 || lacksOnlyCommits(unplaced, roster));
+  const mayPass = draining === undefined ? passesSoon : draining.refusal === 'Draining';
   const hasTime = task.deadline - turn.now.monotonic > turn.options.requestTimeoutMs / 2;
   if (mayPass && hasTime) return keep(turn, own, task, { type: 'Seek' });
   if (draining !== undefined) return finish(turn, own, task, draining);

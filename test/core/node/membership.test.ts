@@ -412,6 +412,16 @@ describe('a change of members is refused', () => {
     );
   });
 
+  it('but not because a new leader has committed nothing yet', () => {
+    const cluster = startCluster(3, TIMES, [4]);
+    cluster.pass(
+      3000,
+      ({ message }) => message.type !== 'Group' || message.group !== 1 || message.message.type !== 'Append',
+    );
+
+    expect(ask(cluster, metaLeader(cluster), add(4))).toMatchObject({ outcome: 'Done' });
+  });
+
   it('but not when it takes away the node that the one in progress waits for', () => {
     const cluster = startGrowing(3, [4, 5]);
     const withoutFive = ({ from, to }: { from: number; to: number }): boolean => from !== 5 && to !== 5;
