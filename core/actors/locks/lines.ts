@@ -237,6 +237,8 @@ function endOfLease(own: LeaderActor, { resource, ephemeral }: Target): number {
 function withEndOfLease(turn: Turn, own: LeaderActor, table: LockTable, target: Target): LockTable {
   const endsAt = (endOfLease(own, target) + 1) as MonotonicMs;
   if (endsAt > turn.now.monotonic + LINE_MS) return table;
+  // During the wait after a restore, a lock is busy beyond its lease. A hold that is over would wake the line again at once.
+  if (endsAt <= turn.now.monotonic) return table;
   const key = target.resource;
   return hold(table, NOBODY, { type: 'KeyLock', key }, intervalOfKey(key), false, endsAt);
 }

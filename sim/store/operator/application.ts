@@ -90,7 +90,8 @@ export function createApplication(keys: number, { leasesMs }: OperatorSettings, 
       const isHigher = ledger.expectHigher(`the fencing token of "${resource}"`);
       const granted = ledger.expectLease(resource, holder);
       const codes = [LockCode.locked, LockCode.busy];
-      const answer = yield* perform(at, node, { type: 'AcquireLock', ...lock, expiresMs }, codes);
+      const waits = at.below(2) === 0 && { waitMs: at.paceMs };
+      const answer = yield* perform(at, node, { type: 'AcquireLock', ...lock, expiresMs, ...waits }, codes);
       if (answer?.family !== 'lock' || answer.code === LockCode.busy) return false;
       // An ephemeral lock is lost with its leader, so only its token protects its holder.
       if (!isEphemeral) granted(answer.grantedMs ?? 0);

@@ -135,6 +135,8 @@ function* loseFolder(at: Surroundings, { members }: Site, node: NodeId): Task {
 function* backUp(at: Surroundings, site: Site): Task {
   const { members, ledger, application, taker } = site;
   for (const use of application.uses) yield* use(at, oneOf(at, members));
+  // Half of the backups have a held lock. Its lease is the first one, which is short.
+  for (const job of application.jobs.slice(0, at.below(2))) yield* job(at, oneOf(at, members));
   const kept = ledger.kept();
   const { manifest } = yield* insist(at, () =>
     waitFor<Taken | undefined>((resume) => taker.take(at.world, oneOf(at, members), resume)),

@@ -11,6 +11,16 @@ export const RESTORED_COUNTERS: readonly Bug[] = [
     edit('core/backup/lock-wait.ts', 'if (waitMs === 0) return state;', 'if (waitMs >= 0) return state;'),
   ),
   bug(
+    'restore-waits-for-held-leases-only',
+    'a restored cluster waits only for the leases that were held during the backup',
+    edit('core/backup/lock-wait.ts', 'Math.max(longestMs, heldMs)', 'heldMs'),
+  ),
+  bug(
+    'waiter-woken-for-ever',
+    'during the wait of a restored cluster, the end of an inherited lease wakes a waiter again and again in one turn',
+    edit('core/actors/locks/lines.ts', 'if (endsAt <= turn.now.monotonic) return table;', ''),
+  ),
+  bug(
     'restore-repeats-revisions',
     'a restored key continues with the revisions that the old cluster gave after the backup',
     edit('core/backup/partition-builder.ts', 'awaitingFloors(state, start)', 'state'),
