@@ -233,4 +233,25 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'a pre-vote changes nothing',
   },
   { scenario: 'version-before-replaced', mistakes: ['replaced-leaves-no-time'], breaks: 'the past is held' },
+  {
+    scenario: 'old-node-beside-a-restore',
+    mistakes: ['other-cluster-heard', 'other-cluster-addressed'],
+    breaks: 'clusters ignore each other',
+  },
+  {
+    scenario: 'replaced-voter-refuses',
+    mistakes: ['leaving-voter-refuses'],
+    breaks: 'a node serves for as long as it votes',
+  },
+  { scenario: 'second-cluster', mistakes: ['founders-outgrown'], breaks: 'no second cluster is founded' },
+  {
+    scenario: 'second-holder',
+    mistakes: ['restore-waits-for-held-leases-only'],
+    breaks: 'a lock has one holder',
+  },
+  {
+    scenario: 'second-restore-lowers-tokens',
+    mistakes: ['restored-terms-outrun-the-time'],
+    breaks: 'tokens, revisions and sequences grow',
+  },
 ];
