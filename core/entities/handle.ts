@@ -3,7 +3,7 @@
  * a rule, the new record stores that error.
  */
 
-import { isDraftable } from 'immer';
+import { freeze, isDraftable } from 'immer';
 import { copyOf } from '../data/copies.js';
 import { utf8Bytes } from '../data/utf8.js';
 import type { Entity } from '../machine/entity.js';
@@ -231,6 +231,8 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
     throw new Error('destroy would lose the results of open calls: wait for them first');
   const timers = destroys ? [] : asked.timers;
   const state = destroys ? null : encodeWithin(limits, stored, 'the state');
+  // A promise that the handler has left behind must fail if it changes the state, because that is no longer stored.
+  if (!entity.isWorkflow) freeze(stored, true);
   const bytes = bytesOfTimers(timers) + (state?.length ?? 0);
   checkSize(limits, bytes, `the state with its ${timers.length} timers`);
   const eventBytes = events.reduce((sum, event) => sum + event.bytes.length, events.length);
