@@ -5,6 +5,7 @@ export type { StoragePort, TransportPort, WriteListener } from './adapter/host/h
 export type { ClientLimitName, ClientLimits } from './service/http/limits.js';
 export type { ProcessOptions } from './service/machines/process-options.js';
 export type { PageOptions } from './service/live/live-server.js';
+export type { MemberStatus } from './adapter/support/member-answers.js';
 export type { ServerStatus } from './store/protocol/server-status.js';
 export type { RecordOptions } from './adapter/recorder/options.js';
 export type { DataIdentity } from './adapter/storage/identity.js';

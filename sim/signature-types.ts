@@ -62,6 +62,7 @@ export type {
   ProgramFault,
   ServiceFaultKind,
   SessionFaultKind,
+  OperatorStepKind,
   StepTrigger,
   SwappedDisk,
   Target,

@@ -3,7 +3,7 @@
 import { compareTimestamps, nextTimestamp, type Timestamp } from '../clock/hybrid-clock.js';
 import type { OrderedMap } from '../collections/ordered-map.js';
 import { wallMs } from '../machine/units.js';
-import type { Outcome, RowWrite } from '../operations/command.js';
+import type { Outcome, ParameterChange, RowWrite } from '../operations/command.js';
 import type { KeyEntry, Removed } from '../operations/entries.js';
 import type { LeaseClock } from './lease-clock.js';
 import type { LockEntry } from './lock-entry.js';
@@ -14,7 +14,14 @@ import type { Ownership } from './ranges/ownership.js';
 import type { RetryCodec } from './retry-blocks.js';
 import type { SequenceEntry } from './sequence-entry.js';
 import type { Transactions } from './transactions/write-intents.js';
-import type { PartitionParameters } from './parameters.js';
+
+/** @opaque */
+export interface PartitionParameters extends ParameterChange {
+  /** Set by a restore or a recovery. A data partition serves nothing until a command has set `startedMs`. */
+  readonly awaitsStart?: true;
+  /** Set by a restore or a recovery. Sequences skip values for the time up to `startedMs` (`sequence-skip.ts`). */
+  readonly skipsByTime?: true;
+}
 
 /** @opaque */
 export interface Contents {

@@ -6,21 +6,15 @@
  */
 
 import type { ParameterChange } from '../operations/command.js';
-import type { Separated } from './contents.js';
-import type { PartitionState } from './partition.js';
-import { withChangedWindow } from './retry-table.js';
+import type { Contents, Separated } from './contents.js';
+import { withChangedWindow, type RetryTable } from './retry-table.js';
 import { withFloorsOfStart } from './start-floors.js';
 
-/** @opaque */
-export interface PartitionParameters extends ParameterChange {
-  /** Set by a restore or a recovery. A data partition serves nothing until a command has set `startedMs`. */
-  readonly awaitsStart?: true;
-  /** Set by a restore or a recovery. Sequences skip values for the time up to `startedMs` (`sequence-skip.ts`). */
-  readonly skipsByTime?: true;
-}
-
 /** Applies the change that a command carries. A command may be in the log twice, or behind one with higher values. */
-export function withParameters(state: PartitionState, change: ParameterChange): PartitionState {
+export function withParameters<State extends Contents & { readonly retries: RetryTable }>(
+  state: State,
+  change: ParameterChange,
+): State {
   const { awaitsStart, ...known } = state.parameters ?? {};
   const { longestLeaseMs = 0, reservedTokens = 0, startedMs, ...settings } = change;
   const parameters = {
@@ -36,12 +30,12 @@ export function withParameters(state: PartitionState, change: ParameterChange): 
 }
 
 /** @param setting the node's own setting. */
-export function retryWindowOf({ parameters }: Pick<PartitionState, 'parameters'>, setting: number): number {
+export function retryWindowOf({ parameters }: Pick<Contents, 'parameters'>, setting: number): number {
   return parameters?.retryWindow ?? setting;
 }
 
 /** The node's rules for what is stored apart, with the `hotRevisions` of the log. */
-export function separatedIn({ parameters }: PartitionState, own: Separated): Separated {
+export function separatedIn({ parameters }: Contents, own: Separated): Separated {
   const hotRevisions = parameters?.hotRevisions;
   return hotRevisions === undefined || hotRevisions === own.hotRevisions ? own : { ...own, hotRevisions };
 }

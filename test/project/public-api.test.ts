@@ -9,6 +9,8 @@ const released = JSON.parse(readFileSync(new URL('release/names.json', import.me
   string,
   string
 >;
+/** The changelog has the upgrade step of each. */
+const REMOVED = ['Added'];
 const { names } = publicApi();
 
 it.each(Object.entries(released))(
@@ -18,7 +20,7 @@ it.each(Object.entries(released))(
       .filter((name) => name.entry === entry && name.declarations.length > 0)
       .map(({ name }) => name);
 
-    expect(list.split(' ').filter((name) => !present.includes(name))).toEqual([]);
+    expect(list.split(' ').filter((name) => ![...present, ...REMOVED].includes(name))).toEqual([]);
   },
 );
 

@@ -1,10 +1,10 @@
 /** A real cluster of each release is killed under load, and this version starts on its folders. */
 
-import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { expect, onTestFailed, onTestFinished } from 'vitest';
 
 import { createClient, type WavetankClient } from '../../runtime-node/client/index.js';
 import { createRealCluster, UNHURRIED_FLAGS, type RealCluster } from '../integration/real-cluster.js';
-import { IS_FULL } from '../support/tiers.js';
+import { sampleOf } from '../support/tiers.js';
 import { untilLevel, untilSame } from './level.js';
 import { COUNTERS, pause } from './load.js';
 import { CURRENT, run } from './program.js';
@@ -137,7 +137,7 @@ async function restartAll(cluster: RealCluster, program: string): Promise<void> 
   await start(cluster, NODES, program);
 }
 
-test.each(IS_FULL ? ALL_RELEASES : ([1, 7] as const))(
+sampleOf([...new Set([1, 7, ...ALL_RELEASES] as const)], 2)(
   'a cluster of version %i that was killed under load opens with every key and revision',
   async (release) => {
     const { cluster, told } = await startCluster(releaseProgram(release));

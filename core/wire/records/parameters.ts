@@ -1,7 +1,7 @@
 /** The parameters of a partition, as commands change them and as the head of its state has them. */
 
 import type { ParameterChange } from '../../operations/command.js';
-import type { PartitionParameters } from '../../partition/parameters.js';
+import type { PartitionParameters } from '../../partition/contents.js';
 import { bool, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { optional } from '../schema/optional.js';

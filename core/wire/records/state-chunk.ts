@@ -23,7 +23,7 @@ import { KEY_ENTRY, RETRY_RECORD } from './state-records.js';
 import { PREPARED_TRANSACTION, TRANSACTION_RECORD } from './transaction-records.js';
 import type { WriteCount, WriteMark } from '../../partition/write-count.js';
 import { BLOCK_RUN, BLOCKS_HEAD, type BlocksHead } from './version-blocks.js';
-import type { PartitionParameters } from '../../partition/parameters.js';
+import type { PartitionParameters } from '../../partition/contents.js';
 import { PARAMETERS } from './parameters.js';
 
 export interface StateHead {

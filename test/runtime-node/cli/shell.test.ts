@@ -129,7 +129,8 @@ describe('the shell', () => {
     await shell.run('unlock jobs/a');
 
     expect(said.join('\n').match(/--owner is needed/g)).toHaveLength(2);
-    expect(node.asked).toHaveLength(2);
+    // The extension is sent with the claim, and then by the owner's name alone.
+    expect(node.asked).toHaveLength(3);
   });
 
   it('completes commands, their parts, options, and the names of locks', async () => {

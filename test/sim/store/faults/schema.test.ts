@@ -306,7 +306,7 @@ describe('the schema as a document', () => {
     );
     expect(document.required).not.toContain('spares');
     expect(document.properties.system).toMatchObject({ enum: ['key-value'] });
-    expect(document.properties.faults.items.oneOf).toHaveLength(48);
+    expect(document.properties.faults.items.oneOf).toHaveLength(49);
     expect(document.properties.network.required).not.toContain('decisions');
     expect(document.properties.network.additionalProperties).toBe(false);
   });
