@@ -11,11 +11,7 @@ export const EXPIRY: readonly Bug[] = [
   bug(
     'expiry-not-observed',
     'a commit does not say which expiry its transaction has read',
-    edit(
-      'core/transactions/key-view.ts',
-      'if (base.exists) {',
-      'if (base.exists && false) {',
-    ),
+    edit('core/transactions/key-view.ts', 'if (base.exists) {', 'if (base.exists && false) {'),
   ),
   bug(
     'extension-in-range-overlooked',
