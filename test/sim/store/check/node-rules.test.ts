@@ -451,15 +451,19 @@ describe('a run finds a node that', () => {
       armedAt: logIndex(0),
       history: [],
     };
-    const verdict = judgeFault((step, before, _turn, { node }) =>
-      changeGroups(step, (group) =>
-        node === 2 && group.partition !== radixGet(before.groups, 1)?.partition
-          ? {
-              ...group,
-              partition: { ...group.partition, keys: mapSet(group.partition.keys, 'quiet', quiet) },
-            }
-          : undefined,
-      ),
+    // Only some checkpoints are compared in full, so the node takes many.
+    const settings = { ...SHORT.settings, node: { ...SHORT.settings.node, snapshotEveryEntries: 1 } };
+    const verdict = judgeFault(
+      (step, before, _turn, { node }) =>
+        changeGroups(step, (group) =>
+          node === 2 && group.partition !== radixGet(before.groups, 1)?.partition
+            ? {
+                ...group,
+                partition: { ...group.partition, keys: mapSet(group.partition.keys, 'quiet', quiet) },
+              }
+            : undefined,
+        ),
+      { ...SHORT, settings },
     );
 
     expect(verdict).toBe('replicas are right');

@@ -295,7 +295,7 @@ describe('a file that is no good trace', () => {
   it('is refused when it has another format', () => {
     const newer = text.replace(`"format":${TRACE_FORMAT}`, '"format":99');
 
-    expect(() => parseTrace(newer)).toThrow('the trace has format 99; this version reads formats 2 to 11');
+    expect(() => parseTrace(newer)).toThrow('the trace has format 99; this version reads formats 2 to 12');
   });
 
   it.each([['null'], ['7'], ['[]'], ['{"n":1}']])('is refused when its first event is %s', (row) => {
