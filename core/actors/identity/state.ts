@@ -145,7 +145,8 @@ export function recoverIdentity(
 }
 
 /** How many nodes with empty folders would create a cluster by these options. */
-export function foundersNeeded({ node, voters, named = voters, bootstrapWithout = [] }: NodeOptions): number {
+export function foundersNeeded(options: NodeOptions): number {
+  const { node, voters, named = voters, bootstrapWithout = [] } = options;
   return named.filter((other) => other === node || !bootstrapWithout.includes(other)).length;
 }
 

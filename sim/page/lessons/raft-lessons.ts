@@ -120,7 +120,8 @@ export const figure8: Lesson = {
     stage.act({ type: 'Crash', node: rival });
 
     stage.heal(first);
-    stage.until(stores(voter));
+    // The voter's host acknowledges the entry as soon as it is durable, and the leader's next entry would then commit it.
+    stage.until(raftOf(voter, ({ log }) => log.lastIndex >= index));
     return {
       text: [
         `This is the figure with three nodes. Node ${first} wrote entry ${index} in term ${oldTerm}, and crashed. Node ${rival} won term ${rivalTerm}, wrote another entry ${index}, and crashed too.`,
