@@ -291,8 +291,6 @@ export interface SurveyAnswer {
   readonly groups: readonly GroupReport[];
   /** The node takes no part in the cluster yet: it has lost its data, or waits for others. */
   readonly isMuted: boolean;
-  /** Only the previous release sends it, and nobody reads it. */
-  readonly upgrade?: 'pending' | 'finalized';
   /** If `asksVersions` was set: the cluster version on the node's disk, and the newest version that its program supports. */
   readonly clusterVersion?: number;
   readonly newestVersion?: number;

@@ -93,7 +93,7 @@ export interface Retry {
   readonly isOutcomeUnknown: boolean;
 }
 
-export interface MemberStatus extends RosterMember {
+export interface ReportedMember extends RosterMember {
   readonly votes: boolean;
   /** Null where the leader does not know it. */
   readonly heardMsAgo: number | null;
@@ -117,7 +117,7 @@ export type Answer =
   | { readonly type: 'Changed'; readonly isNew: boolean; readonly rosterVersion: number }
   | {
       readonly type: 'Members';
-      readonly members: readonly MemberStatus[];
+      readonly members: readonly ReportedMember[];
       readonly leader: number;
       readonly rosterVersion: number;
       readonly isSettled: boolean;

@@ -77,7 +77,6 @@ const SURVEY_ANSWER = message<SurveyAnswer>('SurveyAnswer', {
   survey: text(1, checkedRequestId), // The `survey` of the request that this answers.
   groups: repeated(2, GROUP_REPORT),
   isMuted: called('muted', bool(3)), // The sender takes no part in the cluster yet.
-  upgrade: optional(choice(4, ['pending', 'finalized'], 1)), // Only the previous release sends it, and nobody reads it.
   clusterVersion: optional(unsigned(5)), // If requested: the cluster version on its disk, and the newest that its program knows.
   newestVersion: optional(unsigned(6)),
   damagedGroups: optional(list(7)), // The groups in which the sender waits for a copy of the state.

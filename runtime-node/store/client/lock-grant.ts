@@ -56,10 +56,21 @@ export interface Wish {
 export async function askForGrant(send: Send, target: LockTarget, wish: Wish): Promise<Grant | Busy> {
   const { expiresMs, claim } = wish;
   const suspendedBefore = suspendedMs();
-  const { answer, startedAt } = await send({ type: 'AcquireLock', ...target, ...wish });
+  const { answer, startedAt, attempts, endpoint } = await send({ type: 'AcquireLock', ...target, ...wish });
   const { code, fencingToken, grantedMs = expiresMs } = answer;
   // Without a new lease, the lock belongs to another holder with the same name, who can release it at any time.
   if (code === LockCode.busy || grantedMs === 0) return { isBusy: true, reason: answer.reason };
+  // Without the claim, a late release of this handle could free a later grant of the same owner.
+  if (answer.isClaimed !== true)
+    throw new WavetankError({
+      operation: `AcquireLock ${target.resource}`,
+      code: 'unexpected',
+      reason:
+        'the cluster is too old for this client. Upgrade and finalize it before its clients. The lock is held until its lease ends',
+      isOutcomeUnknown: true,
+      attempts,
+      endpoint,
+    });
   const endsAt = startedAt + suspendedBefore + grantedMs;
   return { target, fencingToken, claim, leases: new Set(), serial: 0, endsAt };
 }

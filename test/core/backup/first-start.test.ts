@@ -49,7 +49,7 @@ function sequence(rest: Partial<SequenceRecord> = {}): BackupRecord {
   return { type: 'Sequence', entry: { record, keyed: [] } };
 }
 
-interface Restore extends Pick<RestoreChoices, 'skip'> {
+interface Restore extends Pick<RestoreChoices, 'skip' | 'lockWaitMs'> {
   readonly backupMs?: number;
   readonly startMs: number;
   readonly records?: readonly BackupRecord[];
@@ -64,6 +64,7 @@ function restored({
   records = [sequence()],
   floor,
   skip,
+  lockWaitMs = 0,
 }: Restore): TestCluster {
   const files = new Map<string, Uint8Array>();
   const removed =
@@ -74,7 +75,7 @@ function restored({
   const cluster = startCluster(3, { meta: true, checksIdentity: true });
   cluster.network = [];
   for (const node of VOTERS) {
-    const choices = { chain, timeMs: backupMs, voters: VOTERS, token: 't', lockWaitMs: 0, skip };
+    const choices = { chain, timeMs: backupMs, voters: VOTERS, token: 't', lockWaitMs, skip };
     const { plan, seed } = planRestore(choices, { sequences: new Map(), longestLeaseMs: 0 }, []);
     const host = memoryHost(files);
     finishTask(host, restoreChain(plan));
@@ -190,6 +191,16 @@ it('a partition takes the start time of the meta partition, and keeps it through
   );
   expect(new Set(times).size).toBe(1);
   expect(countersOf(cluster).revision).toBe(revision + 1);
+});
+
+it('a waiter gets a lock after the wait of the restore, also if the inherited lease ends before that', () => {
+  const records = [{ type: 'Lock', name: 'job', fencingToken: 7, expiresMs: 600 } as const];
+  const cluster = restored({ startMs: CREATED_MS + DAY, records, lockWaitMs: 3_000 });
+  const waiter = { ...ACQUIRE, claim: 1, waitMs: 700 };
+
+  expect(answer(cluster, waiter)).toMatchObject({ code: LockCode.busy });
+  cluster.pass(3_000);
+  expect(tokenOf(cluster, waiter)).toBeGreaterThan(7);
 });
 
 describe('a sequence', () => {

@@ -65,6 +65,14 @@ describe('a message that fails changes neither the state nor the timers', () => 
   });
 });
 
+it('a change of the state after the handler has returned throws, because it would not be stored', () => {
+  let kept = { list: [0] };
+  const receive: Definition['receive'] = (state) => void (kept = state as typeof kept);
+  handleMessage(entityOf({ initial: { list: [1] }, receive }), NO_ENTITY_RECORD, INPUT);
+
+  expect(() => kept.list.push(2)).toThrow(TypeError);
+});
+
 describe('a timer', () => {
   const set = handleMessage(entityOf({ receive: (_s, _m, { after }) => after(700, 't') }), ONE, INPUT);
   const fired = { ...INPUT, timer: set.timers[0], wallMs: 5 };

@@ -23,7 +23,7 @@ async function shellOn(...answers: readonly FakeAnswer[]): Promise<Setup> {
   return { shell: createShell({ client: clientOf([node.endpoint]), out: say, complain: say }), node, said };
 }
 
-const LOCKED = { type: 0, fencingToken: 4 };
+const LOCKED = { type: 0, fencingToken: 4, isClaimed: true };
 const UNLOCKED = { type: 3 };
 
 describe('the shell', () => {

@@ -1,7 +1,8 @@
 /** The mistake that each scenario in `traces/scenarios` must catch. */
 
 import { join } from 'node:path';
-import { ROOT } from './mutant.js';
+import { BUGS, FALSE_ALARMS } from './bugs.js';
+import { ROOT, type Mutant } from './mutant.js';
 
 export const SCENARIO_FOLDER = join(ROOT, 'traces/scenarios');
 
@@ -12,6 +13,20 @@ export interface Guard {
   readonly mistakes: readonly string[];
   /** The property that the scenario breaks with them. */
   readonly breaks: string;
+}
+
+export function fileOfScenario(name: string): string {
+  return join(SCENARIO_FOLDER, `${name}.json`);
+}
+
+/** @throws Error if the bank lacks one of the mistakes. */
+export function mutantOf({ scenario, mistakes }: Guard): Mutant {
+  const edits = mistakes.flatMap((id) => {
+    const bug = [...BUGS, ...FALSE_ALARMS].find((each) => each.id === id);
+    if (bug === undefined) throw new Error(`the bank has no mistake "${id}"`);
+    return bug.edits;
+  });
+  return { name: scenario, edits };
 }
 
 export const GUARDS: readonly Guard[] = [

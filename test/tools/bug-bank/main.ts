@@ -3,8 +3,10 @@
 import { parseArgs } from 'node:util';
 import { BUGS, LEGAL, type Bug } from './bugs.js';
 import { compare, comparisonTable, type Comparison } from './compare.js';
+import { GUARDS } from './guards.js';
 import { hasOwnSystem, hunt } from './mutant.js';
 import { OUT_OF_REACH } from './out-of-reach.js';
+import { reseed } from './reseed.js';
 import { jsonOf, lineOf, tableOf, type Result } from './results.js';
 import { sweep } from './sweep.js';
 import {
@@ -36,6 +38,7 @@ const { values } = parseArgs({
     size: { type: 'string' },
     draw: { type: 'string' },
     compare: { type: 'string' },
+    reseed: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
 });
@@ -55,10 +58,11 @@ Which seed of the simulator is the first to find each planted mistake, and after
   --sweep           all in one process, in the default sweep: the first seed of \`wavetank sim --seeds N\` that fails
   --profile NAME    without --sweep: hunt the mistakes of the store in this profile; \`all\` is the default sweep
   --first-seed N    where each hunt begins (1)
-  --max-seeds N     where it gives up (5000; with --sweep or --sample ${SWEEP_SEEDS})
+  --max-seeds N     where it gives up (5000; with --sweep, --sample or --reseed ${SWEEP_SEEDS})
   --jobs N          processes at once, for mistakes that have one of their own (1)
   --guided          let a guide choose the scenarios by what the earlier ones reached
   --compare N       hunt N times both ways, from seeds that are far apart, and set the medians side by side
+  --reseed NAME     give this scenario of traces/scenarios the first seed with which it finds its mistake
   --legal           the legal changes instead: none may be found
   --json            print JSON
 
@@ -69,7 +73,8 @@ Exit codes: 0 as it should be, 1 a mistake was not found or a legal change was, 
 }
 
 const firstSeed = countOf('first-seed', 1);
-const maxSeeds = countOf('max-seeds', values.sweep || values.sample ? SWEEP_SEEDS : 5_000);
+const isShort = values.sweep || values.sample || values.reseed !== undefined;
+const maxSeeds = countOf('max-seeds', isShort ? SWEEP_SEEDS : 5_000);
 const seeds = Array.from({ length: maxSeeds }, (_, i) => firstSeed + i);
 const chosen = (values.legal ? LEGAL : BUGS).filter(
   ({ id, category }, place) =>
@@ -94,6 +99,13 @@ const found = new Map<Bug, Result | undefined>();
 if (values.table || values.sample) {
   const sample = values.sample ? await renewSample() : readSample();
   console.log(values.json ? JSON.stringify(sample) : `${describeSample(sample)}\n\n${OUT_OF_REACH}`);
+} else if (values.reseed !== undefined) {
+  const guard = GUARDS.find(({ scenario }) => scenario === values.reseed);
+  const seed = await reseed(guard ?? refuse('no such scenario; they are in guards.ts'), seeds);
+  console.log(
+    `${values.reseed}: ${seed === undefined ? `none of ${maxSeeds} seeds finds the mistake` : `seed ${seed}`}`,
+  );
+  process.exitCode = seed === undefined ? 1 : 0;
 } else if (values.compare !== undefined) {
   const starts = { firstSeed, hunts: countOf('compare', 1), maxSeeds };
   const compared: Comparison[] = [];

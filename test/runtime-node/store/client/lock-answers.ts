@@ -2,7 +2,7 @@
 
 import type { SeenRequest, FakeAnswer } from '../../adapter/support/fake-node.js';
 
-export const LOCKED = { type: 0, fencingToken: 4 };
+export const LOCKED = { type: 0, fencingToken: 4, isClaimed: true };
 export const BUSY = { type: 1, fencingToken: 0 };
 export const EXTENDED = { type: 2, fencingToken: 4 };
 export const UNLOCKED = { type: 3, fencingToken: 0 };

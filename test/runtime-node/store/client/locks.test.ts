@@ -27,6 +27,14 @@ describe('acquiring a lock', () => {
     });
   });
 
+  it('fails if the cluster is too old to tell the holders of one owner apart', async () => {
+    const node = await fakeNode({ ...LOCKED, isClaimed: undefined });
+
+    const error = await failureOf(clientOf([node.endpoint]).locks.acquire('a', { expiresMs: 1_000 }));
+
+    expect(error).toMatchObject({ code: 'unexpected', message: expect.stringContaining('Upgrade') });
+  });
+
   it('takes the owner and the key space that it is told', async () => {
     const node = await fakeNode({ ...LOCKED, grantedMs: 1_000 });
     const owner = new Uint8Array([0, 255]);

@@ -4,21 +4,18 @@ import { describe, expect, it } from 'vitest';
 import { parseScenario, parseTrace, run, runSystem, type KeyValueScenario } from '../../../../sim/index.js';
 import { keyValueRules } from '../../../../sim/store/schema.js';
 import type { EntityScenario } from '../../../../sim/store/entities/scenario.js';
-import { BUGS, FALSE_ALARMS } from '../../../tools/bug-bank/bugs.js';
-import { GUARDS, SCENARIO_FOLDER } from '../../../tools/bug-bank/guards.js';
+import { fileOfScenario, GUARDS, mutantOf, SCENARIO_FOLDER } from '../../../tools/bug-bank/guards.js';
 import { runScenario } from '../../../tools/bug-bank/run-scenario.js';
 import { system as workflows } from '../../../tools/bug-bank/workflow-system.js';
 import { defined } from '../../../support/defined.js';
 import { long, sampleOf } from '../../../support/tiers.js';
 
 const TRACES = join(SCENARIO_FOLDER, '..');
-const MISTAKES = new Map([...BUGS, ...FALSE_ALARMS].map((bug) => [bug.id, bug]));
 const RELEASED_FORMATS = [2, 3, 4, 6, 7, 8, 9, 10, 11];
 
 /** Scenarios that once showed a bug, and no longer reach it. */
 const FORMER = join(import.meta.dirname, 'former-findings');
 
-const fileOf = (scenario: string): string => join(SCENARIO_FOLDER, `${scenario}.json`);
 const read = (file: string) => JSON.parse(readFileSync(file, 'utf8')) as KeyValueScenario;
 const SYSTEMS = { 'key-value': keyValueRules, [workflows.name]: defined(workflows.rules) };
 const runSaved = (saved: KeyValueScenario) =>
@@ -39,7 +36,7 @@ describe('the folder of traces', () => {
     expect(filesIn(SCENARIO_FOLDER)).toEqual(
       [...new Set(GUARDS.map(({ scenario }) => `${scenario}.json`))].sort(),
     );
-    expect(GUARDS.flatMap(({ mistakes }) => mistakes).filter((id) => !MISTAKES.has(id))).toEqual([]);
+    expect(() => GUARDS.map(mutantOf)).not.toThrow();
   });
 });
 
@@ -56,24 +53,22 @@ it.each(RELEASED_FORMATS)('the trace of format %i opens with all its events', (f
 
 describe('the scenario', () => {
   it.each(GUARDS)('$scenario is accepted, and needs no conversion', ({ scenario }) => {
-    const saved = read(fileOf(scenario));
+    const saved = read(fileOfScenario(scenario));
 
     expect(parseScenario(saved, SYSTEMS)).toEqual({ ok: true, scenario: saved });
   });
 
   sampleOf(GUARDS, 2)('$scenario passes without a mistake', ({ scenario }) => {
-    const report = runSaved(read(fileOf(scenario)));
+    const report = runSaved(read(fileOfScenario(scenario)));
 
     expect(report.failure).toBeUndefined();
     expect(report.verdict).toBe('valid');
   });
 
-  long.it.each(GUARDS)('$scenario fails with $mistakes', async ({ scenario, mistakes, breaks }) => {
-    const edits = mistakes.flatMap((id) => MISTAKES.get(id)?.edits ?? []);
+  long.it.each(GUARDS)('$scenario fails with $mistakes', async (guard) => {
+    const failure = await runScenario(mutantOf(guard), fileOfScenario(guard.scenario));
 
-    const failure = await runScenario({ name: scenario, edits }, fileOf(scenario));
-
-    expect(failure?.property, failure?.detail).toBe(breaks);
+    expect(failure?.property, failure?.detail).toBe(guard.breaks);
   });
 });
 

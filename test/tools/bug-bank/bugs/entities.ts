@@ -341,6 +341,11 @@ export const ENTITIES: readonly Bug[] = [
     edit('core/entities/handle.ts', 'const { events: _, envelope: __,', 'const { envelope: __,'),
   ),
   bug(
+    'entity-late-change-lost',
+    'a change of the state after the handler has returned is dropped without an error',
+    edit('core/entities/handle.ts', 'if (!entity.isWorkflow) freeze(', 'if (entity.name === "") freeze('),
+  ),
+  bug(
     'entity-destroy-keeps-state',
     '`destroy` leaves the state',
     edit('core/entities/handle.ts', 'const state = destroys ?', 'const state = destroys === null ?'),

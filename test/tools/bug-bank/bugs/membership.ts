@@ -227,6 +227,11 @@ export const MEMBERSHIP: readonly Bug[] = [
     edit(ELECTION, 'if (!mayCampaign(raft)) becomeFollower(', 'if (raft.term < 0) becomeFollower('),
   ),
   membership(
+    'idle-learner-never-promoted',
+    'a learner in probe mode gets no vote in an idle group, although it has the whole log',
+    edit('core/actors/consensus/reconcile.ts', ' && progress.match < raft.log.lastIndex', ''),
+  ),
+  membership(
     'heir-never-made',
     'a node that hands over does not give those their vote who shall lead after it',
     edit(
