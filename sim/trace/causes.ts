@@ -71,6 +71,8 @@ interface RunNotes {
   timerSetAt: number | undefined;
   /** Maps the number of each write that is not durable yet to the trace line that issued it, in the order of the numbers. */
   readonly writes: Map<number, number>;
+  /** The same for writes that were reported as durable, while their background part was not. */
+  readonly lagging: Map<number, number>;
   /** Maps the number of each unanswered disk read to the trace line that asked for it. */
   readonly reads: Map<number, number>;
   /** The number of starts of the node so far. Request tokens begin again with each start, so this tells equal tokens apart. */
@@ -113,7 +115,13 @@ export function followCauses(timeline: Timeline): {
     const { n, node } = line;
     let notes = runs.get(node);
     if (notes === undefined || 'start' in line) {
-      notes = { timerSetAt: undefined, writes: new Map(), reads: new Map(), run: (notes?.run ?? 0) + 1 };
+      notes = {
+        timerSetAt: undefined,
+        writes: new Map(),
+        lagging: new Map(),
+        reads: new Map(),
+        run: (notes?.run ?? 0) + 1,
+      };
       runs.set(node, notes);
     }
     const causes: EventCause[] = [];
@@ -132,6 +140,8 @@ export function followCauses(timeline: Timeline): {
           );
           break;
         case 'WriteCompleted':
+          causes.push(written(notes, event.write, event.background));
+          break;
         case 'WriteFailed':
           causes.push(written(notes, event.write));
           break;
@@ -225,16 +235,24 @@ function departureOf(line: TraceLine, event: number): number | undefined {
 
 /**
  * The cause of a `WriteCompleted` or `WriteFailed`. The event covers the write that it names, and all earlier writes since the
- * node's start that were not reported yet.
+ * node's start that were not reported yet. If there are none, it reports that the background part of earlier writes is durable.
  */
-function written(notes: RunNotes, write: number): EventCause {
-  const lines: number[] = [];
-  for (const [number, n] of notes.writes) {
-    if (number > write) break;
-    lines.push(n);
-    notes.writes.delete(number);
-  }
+function written(notes: RunNotes, write: number, background = write): EventCause {
+  const fresh = takeUpTo(notes.writes, write);
+  for (const [number, n] of fresh) notes.lagging.set(number, n);
+  const late = takeUpTo(notes.lagging, background);
+  const lines = (fresh.length > 0 ? fresh : late).map(([, n]) => n);
   return lines.length === 0 ? { type: 'Unknown' } : { type: 'Written', lines };
+}
+
+function takeUpTo(writes: Map<number, number>, last: number): readonly (readonly [number, number])[] {
+  const taken: [number, number][] = [];
+  for (const entry of writes) {
+    if (entry[0] > last) break;
+    taken.push(entry);
+    writes.delete(entry[0]);
+  }
+  return taken;
 }
 
 function readBy(notes: RunNotes, read: number): EventCause {

@@ -180,18 +180,27 @@ describe('the other causes', () => {
 
   it('of a durable write are the lines that issued it and those before it', () => {
     let writes = 0;
+    let lateWrites = 0;
+    const reported = new Map<number, number>();
     timeline.moments.forEach(({ line, events }) => {
+      if ('start' in line) reported.delete(line.node);
       events.forEach((event, i) => {
         if (event.type !== 'WriteCompleted') return;
+        // The host names a write again when the background part of writes has advanced.
+        const isLate = reported.get(line.node) === event.write;
+        const write = isLate ? (event.background ?? event.write) : event.write;
+        reported.set(line.node, event.write);
         writes += 1;
+        if (isLate) lateWrites += 1;
         const issued = linesBehind(causes.ofEvents[line.n - 1]?.[i] as EventCause);
         const last = momentAt(timeline, issued[issued.length - 1] as number);
 
         expect(last.line.node).toBe(line.node);
-        expect(last.effects).toContainEqual(expect.objectContaining({ type: 'Persist', write: event.write }));
+        expect(last.effects).toContainEqual(expect.objectContaining({ type: 'Persist', write }));
       });
     });
     expect(writes).toBeGreaterThan(20);
+    expect(lateWrites).toBeGreaterThan(0);
   });
 
   it('of a reply is the line in which the request came', () => {
