@@ -61,6 +61,8 @@ export function watchEffects(effects: Effects): (nowUs: () => number) => NodeObs
     const nodes = new Map<number, Watched>();
     const sentAt = new Map<object, number>();
     const heard = new Set<object>();
+    /** The host sends these when a write is durable, so the time of their step does not tell their order. */
+    const held = new Set<object>();
     const newest = new Map<string, number>();
     const of = (node: number): Watched => {
       let watched = nodes.get(node);
@@ -87,6 +89,7 @@ export function watchEffects(effects: Effects): (nowUs: () => number) => NodeObs
         if (effect.type !== 'Send') continue;
         for (const message of effect.messages) {
           sentAt.set(message, nowUs());
+          if (effect.after !== undefined) held.add(message);
           effects.lost += 1;
         }
       }
@@ -130,6 +133,7 @@ export function watchEffects(effects: Effects): (nowUs: () => number) => NodeObs
             effects.lost -= 1;
             effects.arrived += 1;
           }
+          if (held.has(event.message)) continue;
           const link = `${event.from}>${node}`;
           if (at < (newest.get(link) ?? 0)) effects.overtaken += 1;
           newest.set(link, Math.max(newest.get(link) ?? 0, at));

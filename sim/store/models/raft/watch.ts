@@ -25,6 +25,7 @@ import { checkStates, type StateContext } from '../../check/raft/state-rules.js'
 import { PropertyBroken } from '../../../world/state.js';
 import { put, putBag, putBytes, type Fingerprint } from '../../../explore/fingerprint.js';
 import type { Happened, Names, Watch, World } from '../../../explore/machine-spec.js';
+import { afterWrite } from '../../../schedule/durable-records.js';
 import { putConfiguration } from './projection.js';
 
 export interface RaftMemory {
@@ -174,7 +175,11 @@ function checkStep<State, Message, Request, Answer, Stored>(
 ): void {
   const raft = lens.raftOf(after);
   const known = before === undefined ? undefined : lens.raftOf(before);
-  const viewOf = (id: number): DurableView => lens.viewOf(world.nodes[id - 1]?.stored ?? []);
+  /** The node's disk as it will be when this write is durable. */
+  const viewOf = (id: number, write: number = 0): DurableView => {
+    const { stored = [], pending = [] } = world.nodes[id - 1] ?? {};
+    return lens.viewOf(pending.filter((each) => each.write <= write).reduce(afterWrite, stored));
+  };
   const running = (): Raft[] =>
     world.nodes.flatMap(({ state }) => (state === undefined ? [] : [lens.raftOf(state)]));
   OTHERS.clear();
@@ -184,10 +189,12 @@ function checkStep<State, Message, Request, Answer, Stored>(
   const context: StateContext = { history: group, viewOf, everywhere: running, limitsOf: () => options };
   checkStates(context, known, raft);
   checkConfigurations(group, known, raft);
-  for (const [to, message] of messagesOf(lens, effects)) checkMessage(group, viewOf(node), raft, to, message);
+  for (const [to, message, heldUntil] of messagesOf(lens, effects))
+    checkMessage(group, viewOf(node, heldUntil), raft, to, message);
 }
 
-type Sent = readonly (readonly [to: NodeId, message: RaftMessage<PartitionState>])[];
+/** The host holds a message until the write `heldUntil` is durable. */
+type Sent = readonly (readonly [to: NodeId, message: RaftMessage<PartitionState>, heldUntil: number])[];
 
 const NOTHING_SENT: Sent = [];
 /** Caches the Raft messages among a step's effects, because the explorer takes the same step in many states. */
@@ -200,12 +207,12 @@ function messagesOf<State, Message, Request, Answer, Stored>(
   if (effects.length === 0) return NOTHING_SENT;
   const known = sentBy.get(effects);
   if (known !== undefined) return known;
-  const sent: (readonly [NodeId, RaftMessage<PartitionState>])[] = [];
+  const sent: Sent[number][] = [];
   for (const effect of effects) {
     if (effect.type !== 'Send') continue;
     for (const message of effect.messages) {
       const ofRaft = lens.messageOf(message);
-      if (ofRaft !== undefined) sent.push([effect.to, ofRaft]);
+      if (ofRaft !== undefined) sent.push([effect.to, ofRaft, effect.after ?? 0]);
     }
   }
   sentBy.set(effects, sent);
