@@ -8,6 +8,12 @@
 
 import { nodesInWords } from '../machine/listed.js';
 
+/**
+ * Flags can come back with an empty folder, which cannot refuse them. So a founder that has nobody to ask, or that need not hear from
+ * all, first listens for this long. The members of a running cluster try to connect twice a second.
+ */
+export const FOUNDING_WAIT_MS = 2_000;
+
 /** @param founders how many nodes with empty folders the flags need for a new cluster; 0 for a node that only joins. */
 export function couldFoundAgain(founders: number, members: number): boolean {
   return founders > 0 && 2 * founders <= members;

@@ -42,6 +42,8 @@ export interface NodeOptions extends NodeTuning {
    * listing it the operator states that it does not.
    */
   readonly bootstrapWithout?: readonly NodeId[];
+  /** How long a node listens for an existing cluster before it creates one alone, or without some voters. @internal */
+  readonly foundingWaitMs?: number;
   /**
    * Whether the cluster has a meta partition beside the data partitions, which stores the list of members. Then its members can
    * be changed and its leaders are spread. The same on every node.

@@ -9,7 +9,7 @@ import { awaitsFirstStart, storedRoster } from '../../core/node/restore.js';
 import type { NodeState } from '../../core/node/state.js';
 import { whyNotStart } from '../../core/raft/founders.js';
 import { nodeOfMember } from '../../core/placement/member-id.js';
-import type { Stored } from '../../core/messages/disk.js';
+import { isOfGroup, type Stored } from '../../core/messages/disk.js';
 import type { NodeOptions, ThreadedNodeOptions } from '../../core/settings/options.js';
 import type { Supervisor } from '../adapter/host/supervisor.js';
 import { sourceFor } from '../service/modules/trace-source.js';
@@ -68,6 +68,11 @@ export async function openServerData(
     named: asked.voters,
   };
   warnOfOtherVoters(asked, nodeOptions, log);
+  if ((options.bootstrapWithout ?? []).length > 0 && stored.some(({ value }) => isOfGroup(value)))
+    log.warn(
+      {},
+      'this folder has a cluster: remove --bootstrap-without, which could create an empty one after a loss of data',
+    );
   const capture = options.record && nodeCapture(nodeOptions, options.record.isRedacted === true);
   const recorder = capture && (await openRecorder(capture, options, sourceFor));
   parts.add('recorder', recorder?.close);

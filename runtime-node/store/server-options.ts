@@ -1,6 +1,7 @@
 /** The options of a node that is a server, and the options of its machine that follow from them. */
 
 import type { AnyEntity } from '../../core/machine/entity.js';
+import { FOUNDING_WAIT_MS } from '../../core/raft/founders.js';
 import { nodeId } from '../../core/machine/units.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeMachine } from '../../core/node/host.js';
@@ -150,6 +151,8 @@ export function nodeOptionsOf(
     ...withoutUndefined(options.tuning ?? {}),
     ...hosting(options.entities, options.tuning, options.log, supervisor),
     bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),
+    // No cluster knows a port that the system has just chosen.
+    ...(options.peerAddress.port !== 0 && { foundingWaitMs: FOUNDING_WAIT_MS }),
     node: nodeId(options.node),
     voters,
     addresses: voters.map((id) => formatKnown(addressOf(options, id))),

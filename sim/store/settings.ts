@@ -153,6 +153,7 @@ export type NodeSettings = Pick<FullTuning, keyof typeof WITHOUT_FEATURES> &
     | 'zone'
     | 'storages'
     | 'bootstrapWithout'
+    | 'foundingWaitMs'
     | 'partitions'
     | 'entities'
     | 'clusterVersion'

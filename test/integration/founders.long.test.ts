@@ -1,5 +1,6 @@
 /** A cluster of real processes grows from one node. */
 
+import { rm } from 'node:fs/promises';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { run } from '../upgrades/program.js';
 import { createRealCluster, UNHURRIED_FLAGS } from './real-cluster.js';
@@ -41,3 +42,27 @@ it.each([
   },
   280_000,
 );
+
+it('the first node of a grown store rejoins when it starts with an empty folder and its first --peers', async () => {
+  const cluster = await createRealCluster(1, 3, ['--partitions', '1', '--threads', '1', ...UNHURRIED_FLAGS]);
+  onTestFinished(() => cluster.destroy());
+  onTestFailed(() => void process.stderr.write(cluster.logs()));
+  const atFirst = (...words: string[]) =>
+    run([...words, '--timeout', '60000', '--endpoints', `${cluster.endpoints[0]}`]);
+  cluster.start(1);
+  expect((await atFirst('set', 'k', 'old')).code).toBe(0);
+  await cluster.kill(1);
+  cluster.joinFromNowOn(1, 2);
+  for (const node of [1, 2, 3]) cluster.start(node);
+  for (const node of [2, 3])
+    expect(await atFirst('members', 'add', `${node}`, '--address', cluster.peerAddress(node))).toEqual(
+      said(0, 'done'),
+    );
+
+  await cluster.kill(1);
+  await rm(cluster.folderOf(1), { recursive: true });
+  cluster.setPeers(1, `1=${cluster.peerAddress(1)}`);
+  cluster.start(1);
+
+  expect(await atFirst('get', 'k')).toEqual(said(0, 'old'));
+}, 280_000);

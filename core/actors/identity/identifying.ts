@@ -92,6 +92,9 @@ export function identityStarted(turn: Turn, own: IdentityActor): void {
   if (state === undefined) return;
   // The folder's id must be on the disk before any other node hears of it. A folder that has data is not touched yet.
   if (state.phase === 'seeking' && state.isUnsaved) save(turn, own, state);
+  const { foundingWaitMs } = turn.options;
+  if (own.state?.phase === 'seeking' && foundingWaitMs !== undefined)
+    own.state = { ...own.state, listensUntil: monotonicMs(turn.now.monotonic + foundingWaitMs) };
   decide(turn, own);
 }
 
@@ -101,15 +104,19 @@ export function identityStarted(turn: Turn, own: IdentityActor): void {
  */
 function timerDue(turn: Turn, own: IdentityActor): void {
   const now = turn.now.monotonic;
+  if (own.state?.listensUntil !== undefined && own.state.listensUntil <= now) {
+    own.state = { ...own.state, listensUntil: undefined };
+    decide(turn, own);
+  }
   const { askAt, tellAt, commitAt } = own.state ?? {};
   if (askAt !== undefined && askAt <= now) askOthers(turn, own);
   if (tellAt !== undefined && tellAt <= now) reportProgress(turn, own);
   if (commitAt !== undefined && commitAt <= now) keepCommits(turn, own);
 }
 
-export function identityAlarm({ askAt, tellAt, commitAt }: Identity): number {
+export function identityAlarm({ askAt, tellAt, commitAt, listensUntil }: Identity): number {
   const never = Number.POSITIVE_INFINITY;
-  return Math.min(askAt ?? never, tellAt ?? never, commitAt ?? never);
+  return Math.min(askAt ?? never, tellAt ?? never, commitAt ?? never, listensUntil ?? never);
 }
 
 function askOthers(turn: Turn, own: IdentityActor): void {
@@ -360,7 +367,8 @@ function foundersOf(turn: Turn, state: Identity): readonly Founder[] | undefined
     if (other !== node && heard === undefined && needed.includes(other)) return undefined;
     founders.push({ node: other, storage: other === node ? storage : (heard?.storage ?? '') });
   }
-  return founders;
+  const hasHeardAll = founders.length > 1 && founders.every((founder) => founder.storage !== '');
+  return hasHeardAll || state.listensUntil === undefined ? founders : undefined;
 }
 
 function check(turn: Turn, own: IdentityActor, state: Identity): void {

@@ -41,6 +41,8 @@ export interface Identity extends Omit<StoredIdentity, 'type'> {
   readonly foundsWith: number;
   /** True once this node has seen a roster with members that its flags do not name. It then creates no cluster. */
   readonly hasMetCluster: boolean;
+  /** Until then the node listens for an existing cluster (`foundingWaitMs`); absent when that time has passed. */
+  readonly listensUntil?: MonotonicMs | undefined;
   /** The nodes that have shown this cluster's id (`peers.ts`). */
   readonly verified: readonly NodeId[];
   /**

@@ -4,6 +4,7 @@
  */
 
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
+import { FOUNDING_WAIT_MS } from '../../../core/raft/founders.js';
 
 const JOIN = 2;
 
@@ -15,10 +16,15 @@ export function versionWith(peers: readonly NodeId[]): number {
 }
 
 /** The options that the flags of this version set; undefined for the store's own versions. */
-export function flagsOf(version: number): { readonly voters: readonly NodeId[] } | undefined {
+export function flagsOf(
+  version: number,
+): { readonly voters: readonly NodeId[]; readonly foundingWaitMs: number } | undefined {
   if (version < JOIN) return undefined;
   const all = Array.from({ length: MAX_MACHINES }, (_, i) => nodeId(i + 1));
-  return { voters: all.filter((node) => ((version - JOIN) & (1 << (node - 1))) !== 0) };
+  return {
+    voters: all.filter((node) => ((version - JOIN) & (1 << (node - 1))) !== 0),
+    foundingWaitMs: FOUNDING_WAIT_MS,
+  };
 }
 
 export function describeFlags(version: number): string | undefined {

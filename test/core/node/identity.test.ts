@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import { nodeId } from '../../../core/machine/units.js';
-import type { NodeRequest } from '../../../core/messages/admin.js';
+import { hostRequest, type NodeRequest } from '../../../core/messages/admin.js';
 import { describeIdentity } from '../../../core/actors/identity/status.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
@@ -117,6 +117,53 @@ describe('a new cluster', () => {
     const cluster = startCluster(1, OPTIONS);
 
     expect(phases(cluster)).toEqual(['running']);
+  });
+});
+
+describe('a founder that listens first', () => {
+  const LISTENS = { ...OPTIONS, foundingWaitMs: 2_000 };
+
+  it.each([
+    ['alone', 1, {}],
+    ['without a node that the operator excepts', 3, { bootstrapWithout: [nodeId(3)] }],
+  ])('creates a cluster %s when the time has passed', (_, size, options) => {
+    const cluster = startCluster(size, { ...LISTENS, ...options });
+    cluster.pass(1_900, without(3));
+    expect(phaseOf(cluster, 1)).toBe('starting');
+
+    cluster.pass(200, without(3));
+    expect(phaseOf(cluster, 1)).toBe('running');
+  });
+
+  it('does not wait if all other founders have answered', () => {
+    const cluster = startCluster(3, LISTENS);
+    cluster.pass(1_000);
+
+    expect(phases(cluster)).toEqual(['running', 'running', 'running']);
+  });
+
+  it('rejoins a running cluster, although its flags name only itself', () => {
+    const cluster = startCluster(3, LISTENS);
+    cluster.pass(3_000);
+    outcome(cluster, 1, 1, set('k', 'v'));
+
+    cluster.restart(1, [], undefined, { voters: [nodeId(1)] });
+    cluster.pass(500, without(1));
+    for (const id of [2, 3]) cluster.ask(id, 9, hostRequest({ type: 'ReportProcess', node: nodeId(1) }));
+    cluster.pass(15_000);
+
+    expect(outcome(cluster, 1, 2, get('k')).code).toBe(KeyValueCode.got);
+  });
+
+  it('creates no cluster if the node that the operator excepts answers late, and has data', () => {
+    const cluster = startCluster(3, { ...LISTENS, bootstrapWithout: [nodeId(3)] });
+    cluster.pass(3_000);
+
+    for (const node of [1, 2]) cluster.restart(node, []);
+    cluster.pass(1_000, without(3));
+    cluster.pass(5_000);
+
+    expect(phases(cluster).slice(0, 2)).toEqual(['rejoining', 'rejoining']);
   });
 });
 

@@ -258,7 +258,11 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['leaving-voter-refuses'],
     breaks: 'a node serves for as long as it votes',
   },
-  { scenario: 'second-cluster', mistakes: ['founders-outgrown'], breaks: 'no second cluster is founded' },
+  {
+    scenario: 'second-cluster',
+    mistakes: ['founders-outgrown', 'founder-does-not-listen'],
+    breaks: 'no second cluster is founded',
+  },
   {
     scenario: 'second-holder',
     mistakes: ['restore-waits-for-held-leases-only'],

@@ -129,6 +129,15 @@ export const IDENTITIES: readonly Bug[] = [
     edit(PEERS, 'verified: state.verified.filter((other) => other !== node)', 'verified: state.verified'),
   ),
   membership(
+    'founder-does-not-listen',
+    'a node that needs no other founder creates a cluster before the running one can reach it',
+    edit(
+      'core/actors/identity/identifying.ts',
+      'hasHeardAll || state.listensUntil === undefined ?',
+      'hasHeardAll || true ?',
+    ),
+  ),
+  membership(
     'founders-outgrown',
     'a cluster grows until the flags of its founders can create a second one',
     edit('core/raft/founders.ts', 'founders > 0 && 2 * founders <= members', 'founders > 0 && members < 0'),
