@@ -18,7 +18,9 @@ export type BackupOutcome =
   /** Our own. Only `wavetank restore` gives it. */
   | 'SeveralClusters'
   /** Our own. The operator must say how long the restored cluster grants no lock. */
-  | 'NeedsLockWait';
+  | 'NeedsLockWait'
+  /** Our own. The operator must say how many values each sequence skips. */
+  | 'NeedsSkip';
 
 /** The message gives the cause and the remedy. */
 export class BackupError extends Error {

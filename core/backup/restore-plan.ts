@@ -7,6 +7,7 @@ import { DEFAULT_SKIP } from '../partition/sequence-skip.js';
 import { leafOf } from './catalog.js';
 import { foundedClusterId } from './founding.js';
 import type { Later } from './newest-sequences.js';
+import { BackupError } from './outcome.js';
 import type { RestorePlan } from './restore.js';
 
 export interface RestoreChoices extends Pick<
@@ -15,6 +16,8 @@ export interface RestoreChoices extends Pick<
 > {
   /** The same on all computers, and new for each restore. */
   readonly token: string;
+  /** The only node whose folder this computer writes. */
+  readonly node?: number | undefined;
   /** Each sequence skips exactly so many values beyond earlier restores. If absent, it skips `DEFAULT_SKIP`, and more for its age. */
   readonly skip?: number | undefined;
 }
@@ -27,6 +30,8 @@ export interface RestoreNote {
   readonly id: string;
   /** It includes the values of all earlier notes. */
   readonly skipped: number;
+  /** The nodes whose folders were written one by one. */
+  readonly nodes?: readonly number[];
 }
 
 const MAX_NOTES = 64;
@@ -35,21 +40,37 @@ export interface PlannedRestore {
   readonly plan: RestorePlan;
   /** The ids of the cluster derive from it. It has all that affects the data, so nodes with different data refuse each other. */
   readonly seed: string;
-  /** The list to store before the restore; undefined if it stays. */
-  readonly notes: readonly RestoreNote[] | undefined;
+  /** For `withNote`, once nothing can refuse the restore. */
+  readonly note: RestoreNote;
 }
 
+export function withNote(notes: readonly RestoreNote[], note: RestoreNote): readonly RestoreNote[] {
+  if (notes.every(({ id }) => id !== note.id)) return [...notes, note].slice(-MAX_NOTES);
+  return notes.map((each) =>
+    each.id === note.id ? { ...each, nodes: [...(each.nodes ?? []), ...(note.nodes ?? [])] } : each,
+  );
+}
+
+/** @throws BackupError if this node's folder was written with this token before. */
 export function planRestore(
   choices: RestoreChoices,
   later: Later,
   notes: readonly RestoreNote[],
 ): PlannedRestore {
   const { token, chain, timeMs, voters, fencingGap, lockWaitMs, unknownKeys } = choices;
-  const { skip: own = DEFAULT_SKIP } = choices;
+  const { node, skip: own = DEFAULT_SKIP } = choices;
   const { checksum } = leafOf(chain);
   const id = foundedClusterId(JSON.stringify([token, checksum, own]));
-  const noted = own === 0 ? 0 : notes.find((note) => note.id === id)?.skipped;
-  const skip = noted ?? (notes.at(-1)?.skipped ?? 0) + own;
+  const noted = notes.find((note) => note.id === id);
+  // The new folder would pass for the member that has run since, and has forgotten its votes and writes.
+  if (node !== undefined && noted?.nodes?.includes(node) === true)
+    throw new BackupError(
+      'TargetConflict',
+      `node ${node} was already restored with this --restore-token. Restore all nodes with a new token. ` +
+        'If only this node has lost its folder, start it with an empty one',
+    );
+  const skipped = noted?.skipped ?? (notes.at(-1)?.skipped ?? 0) + own;
+  const skip = own === 0 ? 0 : skipped;
   const decided = {
     timeMs,
     voters,
@@ -68,6 +89,6 @@ export function planRestore(
   return {
     plan: { ...decided, chain, laterSequences: later.sequences },
     seed: JSON.stringify([token, checksum, decided, reached]),
-    notes: noted === undefined ? [...notes, { id, skipped: skip }].slice(-MAX_NOTES) : undefined,
+    note: { id, skipped, ...(node !== undefined && { nodes: [node] }) },
   };
 }

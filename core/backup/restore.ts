@@ -28,7 +28,7 @@ import { placeOf, readRecord, startReading, type PartReader } from './parts.js';
 import { policiesAt, type RestoredPolicies } from './policy-history.js';
 import type { KeyRecord, PolicyVersion } from './records.js';
 import { sequenceAt } from './sequence-at.js';
-import { skipTime, skipValues } from '../partition/sequence-skip.js';
+import { skipValues, whyNeedsSkip } from '../partition/sequence-skip.js';
 import type { Task } from './task.js';
 
 export interface RestorePlan {
@@ -393,9 +393,10 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
     : sequences.get(covering);
   if (entry === undefined) return;
   const known = furthest(entry, plan.laterSequences);
+  const needsSkip = plan.skipsByTime === true ? whyNeedsSkip(known) : undefined;
+  if (needsSkip !== undefined) throw new BackupError('NeedsSkip', needsSkip);
   const skipped = skipValues(known, plan.skip ?? 0);
-  const atStart = plan.skipsByTime === true ? skipTime(skipped, plan.timeMs) : skipped;
-  const isExhausted = roomIn(known.record) > 0 && roomIn(atStart.record) === 0;
+  const isExhausted = roomIn(known.record) > 0 && roomIn(skipped.record) === 0;
   if (isExhausted && counts.exhaustedSequences.length < MAX_LISTED_KEYS)
     counts.exhaustedSequences.push(known.record.name);
   yield* addSequence(builder, skipped);

@@ -5,6 +5,8 @@
  * a sequence also skips values for each millisecond from its creation to the start of the new cluster. It counts from the creation,
  * because the other cluster may have been made from an older backup or folder, and has then skipped more.
  *
+ * A sequence with few values cannot afford that, and no fixed skip is right for it. So the operator must choose one.
+ *
  * The start time is known only from the log, and most sequences are on the disk then. So each one skips when it is next used.
  */
 
@@ -17,8 +19,19 @@ import { COUNTS_PER_MS } from './start-floors.js';
 export const DEFAULT_SKIP = 1_000_000;
 /** Even thousands of such skips keep a sequence below 2^53. */
 export const MAX_SKIP = 1e12;
-/** A sequence with few values skips more slowly, so that they last for 100 years. */
-const LIFETIME_MS = 100 * 365 * 86_400_000;
+/** The skips of 100 years. */
+const WIDE_ROOM = COUNTS_PER_MS * 100 * 365 * 86_400_000;
+
+/** Why the operator must choose the skip; undefined if this sequence can skip for its age, or has no values left. */
+export function whyNeedsSkip({ record }: SequenceEntry): string | undefined {
+  const room = roomIn(record);
+  if (room === 0 || roomIn({ ...record, currentValue: record.initialValue }) >= WIDE_ROOM) return undefined;
+  return (
+    `the sequence ${JSON.stringify(record.name)} has ${room} values left, which is too few for the default skip. Give --skip with more ` +
+    'values than any sequence may have handed out since this data was written. Count the skips and the values of clusters that were ' +
+    'recovered before, or restored from another copy of the backups'
+  );
+}
 
 /** The sequence, with the values skipped that it owes for the time before the cluster's start. */
 export function sequenceIn(contents: Contents, name: string): SequenceEntry | undefined {
@@ -34,11 +47,7 @@ export function withOwedSkip({ parameters }: Contents, entry: SequenceEntry): Se
 export function skipTime(entry: SequenceEntry, untilMs: number): SequenceEntry {
   const { record, skippedUntilMs = record.createdAt.wall } = entry;
   if (untilMs <= skippedUntilMs) return entry;
-  const perMs = Math.min(
-    COUNTS_PER_MS,
-    roomIn({ ...record, currentValue: record.initialValue }) / LIFETIME_MS,
-  );
-  return { ...skipValues(entry, Math.floor(perMs * (untilMs - skippedUntilMs))), skippedUntilMs: untilMs };
+  return { ...skipValues(entry, COUNTS_PER_MS * (untilMs - skippedUntilMs)), skippedUntilMs: untilMs };
 }
 
 /** A sequence stops at its maximum. */

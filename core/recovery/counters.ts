@@ -8,7 +8,13 @@ import { longestOf, withUnknownOwner } from '../partition/locks.js';
 import { mapForEach, mapSet } from '../collections/ordered-map.js';
 import type { PartitionState } from '../partition/partition.js';
 import { roomIn } from '../partition/sequence-block.js';
-import { DEFAULT_SKIP, skipTime, skipValues, withOwedSkip } from '../partition/sequence-skip.js';
+import {
+  DEFAULT_SKIP,
+  skipTime,
+  skipValues,
+  whyNeedsSkip,
+  withOwedSkip,
+} from '../partition/sequence-skip.js';
 import { LOCKS, SEQUENCES } from '../partition/paging/paged-maps.js';
 import { withPages, type Reading, type Replayed } from './replay.js';
 
@@ -24,6 +30,8 @@ export interface SkippedSequence {
 export interface Skipped {
   readonly state: PartitionState;
   readonly sequences: readonly SkippedSequence[];
+  /** Why the operator must choose the skip. */
+  readonly needsSkip: string | undefined;
 }
 
 /** Brings all locks and sequences into memory. */
@@ -61,8 +69,12 @@ export function withoutOwners(state: PartitionState): PartitionState {
 export function skipSequences(state: PartitionState, skip: number | undefined): Skipped {
   let { sequences } = state;
   const report: SkippedSequence[] = [];
+  let needsSkip: string | undefined;
   mapForEach(state.sequences, (name, stored) => {
     const entry = withOwedSkip(state, stored);
+    const why = skip === undefined ? whyNeedsSkip(entry) : undefined;
+    needsSkip ??= why;
+    if (why !== undefined) return;
     const skipped = skipValues(entry, skip ?? DEFAULT_SKIP);
     if (skipped !== stored) sequences = mapSet(sequences, name, skipped);
     if (skipped === entry) return;
@@ -70,5 +82,5 @@ export function skipSequences(state: PartitionState, skip: number | undefined): 
     const from = entry.record.currentValue;
     report.push({ name, from, to: record.currentValue, isExhausted: roomIn(record) === 0 });
   });
-  return { state: { ...state, sequences }, sequences: report };
+  return { state: { ...state, sequences }, sequences: report, needsSkip };
 }

@@ -74,6 +74,8 @@ export interface RecoveryReport extends EntityDoubts {
   /** Why the operator must give that wait. The plan must not be written then. */
   readonly needsLockWait?: string;
   readonly sequences: readonly SkippedSequence[];
+  /** Why the operator must give the skip of the sequences. The plan must not be written then. */
+  readonly needsSkip?: string;
 }
 
 export interface PartitionReport {
@@ -125,15 +127,16 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
   const leases = leasesIn(hashed.map(({ state }) => state));
   const wait = lockWaitFor(leases, options.lockWaitMs);
   const lockWaitMs = wait.type === 'Known' ? wait.waitMs : 0;
-  const sequences = hashed.flatMap((partition) => {
+  const skips = hashed.map((partition) => {
     const keepsOwners = options.lockWaitMs === 0 && isComplete(partition);
     const skipped = skipSequences(
       keepsOwners ? partition.state : withoutOwners(partition.state),
       options.skip,
     );
     partition.state = withLockWait(takeStalePages(skipped.state).contents, lockWaitMs);
-    return skipped.sequences;
+    return skipped;
   });
+  const needsSkip = skips.find((skipped) => skipped.needsSkip !== undefined)?.needsSkip;
   const { layout, partitions: others, damaged } = yield* settleRanges(map, partitions.slice(1));
   meta.state = withoutMembers(meta.state);
   for (const partition of others) partition.state = withFloorOf(meta.state, partition.state);
@@ -150,7 +153,8 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
     ...doubts,
     ...(lockWaitMs > 0 && { lockWaitMs }),
     ...(wait.type === 'Undecided' && { needsLockWait: wait.reason }),
-    sequences,
+    sequences: skips.flatMap(({ sequences }) => sequences),
+    ...(needsSkip !== undefined && { needsSkip }),
   };
   const overrides = partitionRecords(map).filter(({ replicationFactor }) => replicationFactor > 0);
   const factors = new Map(overrides.map(({ id, replicationFactor }) => [id, replicationFactor]));

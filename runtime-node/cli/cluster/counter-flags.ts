@@ -7,7 +7,7 @@ import { MAX_SKIP } from '../../../core/partition/sequence-skip.js';
 import { wholeNumber } from '../shared/arguments.js';
 
 export function skipOption(description: string): Option {
-  const text = `${description} (default: a million, and up to a million for each second of its age)`;
+  const text = `${description} (default: a million, and a million for each second of its age)`;
   return new Option('--skip <number>', text).argParser(upTo('--skip', MAX_SKIP));
 }
 

@@ -227,10 +227,10 @@ async function reportAndWrite(recovery: Recovery, flags: RecoverFlags, command: 
   const lost = flags.allowLostPartitions === true ? undefined : lostText(recovery.report);
   const torn =
     flags.allowTornTransactions === true ? undefined : tornText(recovery.report, flags.atomic === true);
-  const { needsLockWait } = recovery.report;
+  const undecided = recovery.report.needsLockWait ?? recovery.report.needsSkip;
   const isConfirmed =
     to !== undefined &&
-    (lost ?? torn ?? needsLockWait) === undefined &&
+    (lost ?? torn ?? undecided) === undefined &&
     (flags.yes === true || (!json && (await confirm(to))));
   if (to === undefined || peers === undefined || !isConfirmed) {
     if (json) process.stdout.write(`${JSON.stringify(report)}\n`);
@@ -239,7 +239,7 @@ async function reportAndWrite(recovery: Recovery, flags: RecoverFlags, command: 
         `${lost}, so nothing was written. Add the folders of other nodes, restore a backup, or accept the loss with --allow-lost-partitions.`,
       );
     if (to !== undefined && torn !== undefined) refuse(torn);
-    if (to !== undefined && needsLockWait !== undefined) refuse(`nothing was written: ${needsLockWait}.`);
+    if (to !== undefined && undecided !== undefined) refuse(`nothing was written: ${undecided}.`);
     if (to !== undefined)
       refuse('not confirmed, so nothing was written. Add --yes to go on without the question.');
     return print('\nNothing was changed. Add --to and --peers to make the folders of a new cluster.\n');

@@ -252,7 +252,7 @@ function countersOf({
     ...(sequences === 0 || skipped === 0
       ? []
       : [
-          `Each sequence skips ${count(skipped, 'value')}${skipsByTime ? ', and up to a million for each second of its age' : ''} (--skip).`,
+          `Each sequence skips ${count(skipped, 'value')}${skipsByTime ? ', and a million for each second of its age' : ''} (--skip).`,
         ]),
     ...exhaustedSequences.map(
       (name) =>

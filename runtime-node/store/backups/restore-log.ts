@@ -1,7 +1,7 @@
-/** The file in the backup store that says how far restores have skipped the sequences (`core/backup/restore-plan.ts`). */
+/** The file in the backup store that notes earlier restores (`core/backup/restore-plan.ts`). */
 
 import { BackupError } from '../../../core/backup/outcome.js';
-import type { RestoreNote } from '../../../core/backup/restore-plan.js';
+import { withNote, type RestoreNote } from '../../../core/backup/restore-plan.js';
 import type { BackupFiles } from './files.js';
 
 const FILE = 'restores.json';
@@ -12,8 +12,10 @@ export async function readNotes(store: BackupFiles, signal: AbortSignal): Promis
   if (bytes === undefined) return [];
   try {
     const notes = JSON.parse(new TextDecoder().decode(bytes)) as readonly RestoreNote[];
-    if (notes.every(({ skipped }) => Number.isSafeInteger(skipped) && skipped >= 0)) return notes;
-    throw new TypeError('an entry has no number of skipped values');
+    const isSound = ({ skipped, nodes = [] }: RestoreNote): boolean =>
+      Number.isSafeInteger(skipped) && skipped >= 0 && Array.isArray(nodes);
+    if (notes.every(isSound)) return notes;
+    throw new TypeError('an entry has no number of skipped values, or no list of nodes');
   } catch (cause) {
     const remedy =
       'Delete it. If you give --skip, let that exceed the skips of all earlier restores together';
@@ -22,18 +24,20 @@ export async function readNotes(store: BackupFiles, signal: AbortSignal): Promis
 }
 
 /** @returns a warning if the store is read-only. @throws BackupError */
-export async function writeNotes(
+export async function addNote(
   store: BackupFiles,
-  notes: readonly RestoreNote[],
+  note: RestoreNote,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
+  // Other computers of this restore may have added their nodes meanwhile.
+  const notes = withNote(await readNotes(store, signal), note);
   try {
     await store.put(FILE, new TextEncoder().encode(JSON.stringify(notes)), signal);
     return [];
   } catch (error) {
     if (!(error instanceof BackupError) || error.outcome === 'Cancelled') throw error;
     const result =
-      'After another restore, a sequence with a low maximum, or one that --skip has moved, may repeat values';
+      'Give the next restore a new --restore-token, and a --skip that includes that of this one, if it has those flags';
     return [`this restore could not be noted, because ${error.message}. ${result}`];
   }
 }

@@ -16,7 +16,7 @@ import { planRestore } from '../../../core/backup/restore-plan.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { readLater } from './later-sequences.js';
 import { checkTarget, writeNewCluster, type WrittenCluster } from './new-cluster.js';
-import { readNotes, writeNotes } from './restore-log.js';
+import { addNote, readNotes } from './restore-log.js';
 import { runTask } from './run-task.js';
 import type { BackupStore } from './store.js';
 
@@ -80,14 +80,25 @@ export async function restore(
   const later = await readLater(request.catalog, chain[0], timeMs, { store, signal });
   const voters = request.voters.map(nodeId);
   const token = only?.token ?? randomBytes(16).toString('hex');
-  const choices = { chain, timeMs, voters, token, fencingGap, skip, lockWaitMs, unknownKeys };
-  const { plan, seed, notes } = planRestore(choices, later, skip === 0 ? [] : await readNotes(store, signal));
-  const ofNotes = notes === undefined ? [] : await writeNotes(store, notes, signal);
+  const choices = {
+    chain,
+    timeMs,
+    voters,
+    token,
+    node: only?.node,
+    fencingGap,
+    skip,
+    lockWaitMs,
+    unknownKeys,
+  };
+  const { plan, seed, note } = planRestore(choices, later, await readNotes(store, signal));
+  let ofNotes: readonly string[] = [];
   const { cluster = restoredName(oldName, seed) } = request;
   let counts: (RestoreCounts & RestoredPolicies) | undefined;
   const folders = { target, cluster, partitions, voters, only: only?.node, seed };
   const written = await writeNewCluster(folders, async ({ write }) => {
     counts = await runTask(restoreChain(plan), { store, signal, write });
+    ofNotes = await addNote(store, note, signal);
   });
   const found = counts as RestoreCounts & RestoredPolicies;
   const warnings = [...ofKeys, ...later.warnings, ...ofNotes, ...policyWarnings(chain, timeMs, found)];

@@ -27,7 +27,7 @@ import { infosOfCatalog, infosOfChain, type BackupInfo } from './info.js';
 import { backupMetrics, newCounts } from './metrics.js';
 import { DEFAULT_CUT_TIMEOUT_MS, type BackupOptions } from './options.js';
 import { overlap, targetBelow } from './restore-root.js';
-import { restore } from './restore.js';
+import { restore, type RestoreRequest } from './restore.js';
 import { runTask } from './run-task.js';
 import { cancelled, openStore } from './store.js';
 import { storeSubject, takeBackup, type BackupRequest, type BackupSubject } from './take.js';
@@ -38,6 +38,8 @@ export interface BackupService extends BackupJobs {
 }
 
 /** The requests reject with `BackupError`. Ids are GUIDs in lower case. */
+type CounterChoices = Pick<RestoreRequest, 'lockWaitMs' | 'skip'>;
+
 export interface BackupJobs {
   /** Reads the catalog, so that the time of the last backup survives a restart, and wrong settings show before the first backup. */
   started(): void;
@@ -48,7 +50,7 @@ export interface BackupJobs {
   verify(id: string): Promise<readonly BackupInfo[]>;
   collectGarbage(isDryRun: boolean): Promise<GarbageReport>;
   /** Writes the data folder of a cluster of one node. @param timeMs 0 for the end of the chain. */
-  restore(id: string, targetDir: string, timeMs: number, lockWaitMs?: number): Promise<RestoreAnswer>;
+  restore(id: string, targetDir: string, timeMs: number, choices?: CounterChoices): Promise<RestoreAnswer>;
   /**
    * Runs the work after the earlier backup jobs, so that no backup pins the node's files meanwhile. Returns false and skips the
    * work if those jobs take longer than `waitMs`.
@@ -197,7 +199,7 @@ export async function openBackupJobs(
     id: string,
     targetDir: string,
     asked: number,
-    lockWaitMs?: number,
+    choices?: CounterChoices,
   ): Promise<RestoreAnswer> {
     if (options.restoreRoot === undefined) {
       const message =
@@ -212,7 +214,7 @@ export async function openBackupJobs(
     const only = { node: 1, token: randomUUID() };
     const restored = await restore(
       store,
-      { catalog, chain, timeMs, target, voters: [1], only, cluster, lockWaitMs },
+      { catalog, chain, timeMs, target, voters: [1], only, cluster, ...choices },
       signal,
     );
     for (const warning of restored.warnings) log.warn({ event: 'backup-store-failed' }, warning);

@@ -24,6 +24,7 @@ const BACKUP_CODES: Readonly<Record<BackupOutcome, status>> = {
   TargetOutsideCoverage: status.FAILED_PRECONDITION,
   ExactCheckpointUnavailable: status.FAILED_PRECONDITION,
   NeedsLockWait: status.FAILED_PRECONDITION,
+  NeedsSkip: status.FAILED_PRECONDITION,
   UnsupportedFormat: status.FAILED_PRECONDITION,
 };
 

@@ -40,6 +40,7 @@ export function reportText(report: RecoveryReport): string {
       report.sequences,
       sequenceText,
     ),
+    report.needsSkip === undefined ? '' : `The skip of the sequences is open: ${report.needsSkip}.\n`,
     lockWaitText(report),
     verdict(report),
   ];

@@ -23,6 +23,7 @@ export const BACKUP_STATUSES: Readonly<Record<BackupOutcome, number>> = {
   CorruptChain: 422,
   SeveralClusters: 422,
   NeedsLockWait: 422,
+  NeedsSkip: 422,
   CorruptArtifact: 422,
   TargetOutsideCoverage: 422,
   ExactCheckpointUnavailable: 422,

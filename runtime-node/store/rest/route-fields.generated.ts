@@ -63,7 +63,7 @@ export const ROUTE_FIELDS: Readonly<Record<string, FieldNames>> = {
   'POST /v1/cluster/placement/move': {"partitionId":true,"fromNodeId":true,"toNodeId":true},
   'POST /v1/backups/incremental': {"parentBackupId":true},
   'POST /v1/backups/validate-chain': {"leafBackupId":true},
-  'POST /v1/restore': {"targetDir":true,"leafBackupId":true,"targetTimeMs":true,"lockWaitMs":true},
+  'POST /v1/restore': {"targetDir":true,"leafBackupId":true,"targetTimeMs":true,"lockWaitMs":true,"skip":true},
   'POST /v1/backups/gc': {"dryRun":true},
   'POST /v1/retention/set': {"prefix":true,"keepRevisions":true,"keepMs":true,"removeAfterMs":true},
   'POST /v1/retention/remove': {"prefix":true},

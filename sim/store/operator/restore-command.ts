@@ -3,7 +3,12 @@
 import { chainOf, leafOf } from '../../../core/backup/catalog.js';
 import { foundingIdentity } from '../../../core/backup/founding.js';
 import { laterBackups, readLaterBackup, type Later } from '../../../core/backup/newest-sequences.js';
-import { planRestore, type RestoreChoices, type RestoreNote } from '../../../core/backup/restore-plan.js';
+import {
+  planRestore,
+  withNote,
+  type RestoreChoices,
+  type RestoreNote,
+} from '../../../core/backup/restore-plan.js';
 import { restoreChain } from '../../../core/backup/restore.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import { applyWrite } from '../../world/disk.js';
@@ -31,9 +36,9 @@ export function restoreFolder(store: BackupStore, { backup, ...flags }: RestoreF
     const later: Later = { sequences: new Map(), longestLeaseMs: 0 };
     for (const [newest] of laterBackups(catalog, chain[0], timeMs))
       if (newest !== undefined) finishTask(host, readLaterBackup(newest, timeMs, later));
-    const { plan, seed, notes = store.notes } = planRestore({ ...flags, chain, timeMs }, later, store.notes);
-    store.notes = notes;
+    const { plan, seed, note } = planRestore({ ...flags, node, chain, timeMs }, later, store.notes);
     finishTask(host, restoreChain(plan));
+    store.notes = withNote(store.notes, note);
     applyWrite(host.disk, [foundingIdentity(seed, plan.voters, node)]);
     return host.disk.durable;
   });

@@ -16,7 +16,7 @@ import { defined } from '../../support/defined.js';
 import { long } from '../../support/tiers.js';
 import { call } from '../node/operations.js';
 import { groupOf, startCluster, type TestCluster } from '../node/support.js';
-import { addBackup, keyRecords, stamp, version } from './made-up.js';
+import { addBackup, keyRecords, refusalOf, stamp, version } from './made-up.js';
 
 const CREATED_MS = 1_700_000_000_000;
 const [MINUTE, DAY] = [60_000, 86_400_000];
@@ -215,10 +215,20 @@ describe('a sequence', () => {
     expect(nextOf(cluster) - first).toBeLessThanOrEqual(cluster.node(1).options.sequenceBlockSize);
   });
 
-  it('with a low maximum skips a hundredth of its values for a year', () => {
-    const cluster = restored({ startMs, records: [sequence({ maxValue: 2e9 })] });
+  it.each([{ maxValue: 2 ** 31 - 1 }, { increment: 10 }])(
+    'with %o needs a skip from the operator',
+    (narrow) => {
+      const records = [sequence(narrow)];
 
-    expect(nextOf(cluster)).toBeCloseTo(1_000_000 + 2e7, -4);
+      expect(refusalOf(() => restored({ startMs, records }))).toMatch(
+        /^NeedsSkip: the sequence "ids" has \d+ values left/,
+      );
+      expect(nextOf(restored({ startMs, records, skip: 0 }))).toBe(1_000 + (narrow.increment ?? 1));
+    },
+  );
+
+  it('that has no values left needs no skip', () => {
+    expect(() => restored({ startMs, records: [sequence({ maxValue: 1_000 })] })).not.toThrow();
   });
 
   it('skips exactly what the operator gives', () => {

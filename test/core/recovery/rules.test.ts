@@ -266,6 +266,14 @@ describe.each([
     expect(planOf({ skip: 0 }).report.sequences).toEqual([]);
   });
 
+  it('the operator must give the skip if a sequence has few values', () => {
+    expect(planOf({}).report).toMatchObject({
+      sequences: [],
+      needsSkip: expect.stringContaining('"small" has 5 values'),
+    });
+    expect(planOf({ skip: 1 }).report).not.toHaveProperty('needsSkip');
+  });
+
   it('all partitions take their counters from the first start, and sequences too unless a skip is given', () => {
     const ofData = { awaitsStart: true, longestLeaseMs: 5_000, skipsByTime: true };
 

@@ -159,6 +159,7 @@ const BACKUPS: Record<BackupOutcome, string> = {
   CorruptArtifact: 'A file of the backup is damaged.',
   TargetOutsideCoverage: 'The backups do not cover the requested time.',
   NeedsLockWait: 'The longest lease of the old cluster is unknown, or above an hour. Give `lockWaitMs`.',
+  NeedsSkip: 'A sequence has too few values for the default skip. Give `skip`.',
   ExactCheckpointUnavailable: 'The state at the requested time is not completely known.',
   UnsupportedFormat: 'This version cannot read the backup.',
 };

@@ -2,10 +2,13 @@
 
 import { backupIdOf, type BackupKind } from '../../../../core/backup/manifest.js';
 import { BackupError } from '../../../../core/backup/outcome.js';
+import { MAX_SKIP } from '../../../../core/partition/sequence-skip.js';
 import type { BackupJobs } from '../../backups/service.js';
 import { NO_BACKUPS } from '../no-backups.js';
 import { BadRequest } from '../../../adapter/support/problem.js';
-import { INT64, LIFETIME, type RequestReader } from '../request-reader.js';
+import { INT64, LIFETIME, type IntegerRange, type RequestReader } from '../request-reader.js';
+
+const SKIP: IntegerRange = { least: 0, most: MAX_SKIP, name: `an integer from 0 to ${MAX_SKIP}` };
 
 export interface BackupBackend {
   readonly backups?: BackupJobs | undefined;
@@ -34,5 +37,6 @@ export function leafIn(reader: RequestReader): string {
 export function restoreBackup(service: BackupJobs, reader: RequestReader): ReturnType<BackupJobs['restore']> {
   const timeMs = reader.integer('targetTimeMs', INT64, 0);
   const lockWaitMs = reader.optionalInteger('lockWaitMs', { ...LIFETIME, least: 0 }) ?? undefined;
-  return service.restore(leafIn(reader), reader.text('targetDir'), timeMs, lockWaitMs);
+  const skip = reader.optionalInteger('skip', SKIP) ?? undefined;
+  return service.restore(leafIn(reader), reader.text('targetDir'), timeMs, { lockWaitMs, skip });
 }

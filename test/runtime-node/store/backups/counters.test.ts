@@ -168,6 +168,23 @@ describe('after a restore', () => {
     expect((await locks.acquire('yearly', { expiresMs: 1_000 })).reason).toContain('--owner after-restore');
   });
 
+  it('a sequence with a maximum skips what the operator gives, and nothing for a refused attempt', async () => {
+    const old = await backedUp();
+    await old.client.sequences.create('ids', { maxValue: 999_999 });
+    const leafBackupId = await backUp(old);
+    const firstValueIn = async (targetDir: string): Promise<number> => {
+      const { body } = await old.rest<{ targetDir: string }>('restore', {
+        leafBackupId,
+        targetDir,
+        skip: 500,
+      });
+      return (await startNode(old.folder, { dataFolder: body.targetDir })).client.sequences.next('ids');
+    };
+
+    expect(told(await old.rest('restore', { leafBackupId, targetDir: 'one' }))).toMatch(/^422 NeedsSkip: /);
+    expect([await firstValueIn('one'), await firstValueIn('two')]).toEqual([501, 1_001]);
+  });
+
   it('a sequence that was not used since a restore keeps its skip in a backup', async () => {
     const old = await backedUp();
     await old.client.sequences.create('ids');

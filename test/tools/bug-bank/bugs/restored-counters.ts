@@ -51,6 +51,16 @@ export const RESTORED_COUNTERS: readonly Bug[] = [
     edit('core/backup/restore-plan.ts', 'choices.skip === undefined', 'false'),
   ),
   bug(
+    'narrow-sequence-restored-blindly',
+    'a sequence with few values gets the default skip, which exhausts it',
+    edit('core/partition/sequence-skip.ts', 'if (room === 0 || ', 'if (room >= 0 || '),
+  ),
+  bug(
+    'restore-token-used-twice',
+    'a second restore with one token gives a folder that passes for a member of the first',
+    edit('core/backup/restore-plan.ts', 'noted?.nodes?.includes(node) === true', 'node < 0'),
+  ),
+  bug(
     'log-replayed-with-own-window',
     'a node applies its log with its own retryWindow, and not with that of the log',
     edit(

@@ -148,6 +148,8 @@ export interface RestoreRequest extends ChainRequest {
   targetTimeMs?: number;
   /** How long the restored node grants no lock, in milliseconds. By default it waits for the longest lease that the backups know. */
   lockWaitMs?: number;
+  /** How many values each sequence skips. By default it skips a million, and a million for each second of its age. */
+  skip?: number;
 }
 
 export interface DryRunQuery {
