@@ -11,8 +11,7 @@ import { temporaryFolder } from '../runtime-node/adapter/support/temporary-folde
 /** Each node takes `defineEntity` from its own version. */
 const SOURCE = `
 const { defineEntity, defineEffect } = await import(process.argv[1].replace(/runtime-node.(?!.*runtime-node).*/, 'core/index.js'));
-const KEY = process.argv[1].includes('previous-release') ? {} : { idempotencyKey: 'perCall' };
-export const echo = defineEffect?.({ name: 'echo', timeoutMs: 60000, ...KEY, run: async (input) => input, fake: { initial: {}, receive: () => 0 } });
+export const echo = defineEffect?.({ name: 'echo', timeoutMs: 60000, idempotencyKey: 'perCall', run: async (input) => input, fake: { initial: {}, receive: () => 0 } });
 export const box = defineEntity({
   name: 'box',
   initial: { log: [] },
