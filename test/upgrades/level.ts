@@ -10,6 +10,8 @@ import { pause } from './load.js';
 export async function untilLevel(cluster: RealCluster, nodes: readonly number[]): Promise<void> {
   let goals: readonly number[] | undefined;
   for (; ; await pause()) {
+    const ended = nodes.find((node) => cluster.pidOf(node) === undefined);
+    if (ended !== undefined) throw new Error(`node ${ended} does not run`);
     const all = (await Promise.all(nodes.map((node) => cluster.status(node)))).map(
       (status) => status?.groups ?? [],
     );
