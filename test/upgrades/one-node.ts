@@ -2,8 +2,9 @@
 
 import { expect, onTestFailed, onTestFinished } from 'vitest';
 
-import { createClient, type WavetankClient } from '../../runtime-node/client/index.js';
+import type { WavetankClient } from '../../runtime-node/client/index.js';
 import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
+import { createReleasedClient } from './released-client.js';
 
 type Store = Pick<WavetankClient, 'keys' | 'locks' | 'sequences'>;
 
@@ -48,7 +49,7 @@ export async function oneNode(
     'snapshotEveryEntries=20',
     ...more,
   ]);
-  const client = createClient({ endpoints: cluster.endpoints, timeoutMs: 120_000 });
+  const client = createReleasedClient({ endpoints: cluster.endpoints, timeoutMs: 120_000 });
   onTestFinished(async () => {
     await client.close();
     await cluster.destroy();

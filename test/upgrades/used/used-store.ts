@@ -4,12 +4,13 @@ import { existsSync, readdirSync } from 'node:fs';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
 
 import { logFolder, segmentFile } from '../../../runtime-node/adapter/storage/log-folder.js';
-import { createClient, type WavetankClient } from '../../../runtime-node/client/index.js';
+import type { WavetankClient } from '../../../runtime-node/client/index.js';
 import { createRealCluster, UNHURRIED_FLAGS, type RealCluster } from '../../integration/real-cluster.js';
 import { temporaryFolder } from '../../runtime-node/adapter/support/temporary-folder.js';
 import { untilLevel } from '../level.js';
 import { run } from '../program.js';
 import { releaseProgram, type ReleaseNumber } from '../release.js';
+import { createReleasedClient } from '../released-client.js';
 import {
   emptyLedger,
   inBatches,
@@ -59,7 +60,7 @@ export function isFirst(release: ReleaseNumber): boolean {
 
 export function clientOf({ endpoints }: RealCluster, nodes: readonly number[]): WavetankClient {
   const chosen = endpoints.filter((_, at) => nodes.includes(at + 1));
-  return createClient({ endpoints: chosen, timeoutMs: TIMEOUT_MS, routed: false });
+  return createReleasedClient({ endpoints: chosen, timeoutMs: TIMEOUT_MS, routed: false });
 }
 
 /** The settings make a little data as much work as the defaults make of a lot. */
