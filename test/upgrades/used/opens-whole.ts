@@ -51,7 +51,7 @@ export async function opensWhole(release: ReleaseNumber): Promise<void> {
   }
 
   await expectNewCluster(
-    (address) => ['recover', '--yes', '--peers', `1=${address}`, ...folders],
+    (address) => ['recover', '--yes', '--lock-wait', '0', '--peers', `1=${address}`, ...folders],
     structuredClone(ledger),
     isLater,
   );
