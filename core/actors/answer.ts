@@ -4,12 +4,17 @@ import { logIndex, NO_NODE, type GroupId, type LogIndex } from '../machine/units
 import type { ReplyAddress } from '../messages/execution.js';
 import type { ForwardResult, TryAgain } from '../messages/node-message.js';
 import type { Answer as PartitionAnswer } from '../partition/contents.js';
+import { isEnabled } from '../versions/cluster-version.js';
 import { sendAtOnce } from './outbox.js';
 import { send, type GroupView, type Turn } from './turn.js';
 
 export function answer(
   turn: Turn,
-  { group, replyTo }: { readonly group: GroupId; readonly replyTo: ReplyAddress },
+  {
+    group,
+    replyTo,
+    basis,
+  }: { readonly group: GroupId; readonly replyTo: ReplyAddress; readonly basis?: LogIndex },
   result: ForwardResult,
 ): void {
   switch (replyTo.type) {
@@ -21,11 +26,16 @@ export function answer(
     }
     case 'Node': {
       const { node, requestId } = replyTo;
+      const namesBasis =
+        result.type === 'Executed' &&
+        result.isTooOld === true &&
+        basis !== undefined &&
+        isEnabled(turn, 'refusedBasis');
       return sendAtOnce(turn, node, {
         type: 'ForwardAnswer',
         group,
         requestId,
-        result,
+        result: namesBasis ? { ...result, refusedBasis: basis } : result,
       });
     }
     case 'Admin': {

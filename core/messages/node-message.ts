@@ -256,6 +256,8 @@ export interface Executed {
   readonly reason?: string;
   /** The write was refused, because retry records above its basis are gone. */
   readonly isTooOld?: true;
+  /** With `isTooOld`, in an answer to another node: that basis. */
+  readonly refusedBasis?: LogIndex;
 }
 
 /** Asks for a newer roster than this one. Sent by a node that no longer hears from a leader of the meta partition, or has news of itself. */

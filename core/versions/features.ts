@@ -7,6 +7,8 @@ export const FEATURES = {
   reportedFounders: 10,
   // The log sets the parameters of a partition, such as its retry window and its longest lease. Backups have that lease.
   partitionParameters: 10,
+  // The refusal of a mark names that mark, so that no later attempt takes it for its own.
+  refusedBasis: 10,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

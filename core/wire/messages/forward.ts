@@ -21,7 +21,7 @@ import { hotMessage } from '../schema/hot-message.js';
 import { bool, declared, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { oneOf } from '../schema/one-of.js';
-import { explicitText, optional, writtenIf } from '../schema/optional.js';
+import { explicitText, explicitUnsigned, optional, writtenIf } from '../schema/optional.js';
 import { optionalPart } from '../schema/parts.js';
 import { GROUP_OF_ENVELOPE } from '../schema/values.js';
 import { checkedRequestId } from '../values.js';
@@ -71,6 +71,7 @@ const EXECUTED = hotMessage<Executed>('Executed', {
   index: unsigned(2), // The log index whose state the outcome reflects.
   reason: explicitText(3), // Why the operation was refused, as text for people.
   isTooOld: optional(bool(130)), // The retry records above the basis of the write are gone. From cluster version 9 on.
+  refusedBasis: explicitUnsigned(131), // That basis. From cluster version 10 on.
 });
 
 const FENCE = message<Fence>('Fence', {

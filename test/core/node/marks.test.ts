@@ -60,6 +60,20 @@ describe.each(STORAGES)('a write of a %s key', (_name, storage) => {
     expect(revisionOf(ask(follower, { ...write, mark: refused.servedAt as Mark }))).toBe(0);
   });
 
+  it('with a mark does not take the late refusal of an attempt without one', () => {
+    const { cluster, follower, send, markFor } = start();
+    const isRefusal = ({ message }: InFlight): boolean => message.type === 'ForwardAnswer';
+    const first = send(follower, { ...write, mark: NO_MARK });
+    let late: InFlight | undefined;
+    cluster.settle((one) => ((late ??= isRefusal(one) ? one : undefined), true));
+    expect(first()).toMatchObject(TOO_OLD);
+
+    const second = send(follower, { ...write, mark: markFor(write) });
+    cluster.network.unshift(late as InFlight);
+
+    expect(second().code).toBe(KeyValueCode.set);
+  });
+
   it('gets its first outcome within the window, and is refused by every node after it', () => {
     const { ask, cluster, leader, follower, markFor, passWindow } = start();
     const marked = { ...write, mark: markFor(write) };

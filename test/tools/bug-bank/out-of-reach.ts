@@ -7,6 +7,7 @@ export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'other-cluster-addressed',
   'new-process-trusted',
   'founder-does-not-listen',
+  'refusal-of-other-mark-taken',
   'narrow-sequence-restored-blindly',
   'restore-token-used-twice',
   'idle-learner-never-promoted',

@@ -28,6 +28,11 @@ export const RETRIES: readonly Bug[] = [
     edit(GATEWAY, 'requestId === undefined ? undefined : request.mark', 'undefined'),
   ),
   bug(
+    'refusal-of-other-mark-taken',
+    'a write with a fresh mark fails with the late refusal of its attempt without one',
+    edit('core/actors/gateway/gateway.ts', 'result.refusedBasis !== basisToSend(request)', 'false'),
+  ),
+  bug(
     'joined-write-ignores-mark',
     'a write in a batch is executed although the retry records since its mark are gone',
     edit(
