@@ -32,8 +32,7 @@ export function enrol(turn: Turn, node: NodeId, ask: IdentityAsk): void {
 function enrolled(known: Member, ask: IdentityAsk, version: number): Member | undefined {
   const { storage, member } = ask;
   if (known.storage === storage) return undefined;
-  const isExpected = known.storage === '' && member === NO_NODE;
-  if (isExpected || isOlderThanIds(known, ask)) return { ...known, storage };
+  if (isFirstFolder(known, ask)) return { ...known, storage };
   // The folder holds a member's data, so it is not enrolled anew. The node either acts as that member, or finds out by itself
   // that the folder is stale.
   if (member !== NO_NODE) return undefined;
@@ -49,11 +48,11 @@ function enrolled(known: Member, ask: IdentityAsk, version: number): Member | un
 }
 
 /**
- * Whether the asking node is this member, and the roster has no folder id for it because the roster was written before such ids
- * existed.
+ * Whether the roster has no folder id for this member yet, and the asking node has that folder. The member was just added, or the
+ * roster was written before such ids existed.
  */
-export function isOlderThanIds(known: Member, { member }: IdentityAsk): boolean {
-  return (known.storage ?? '') === '' && member === known.node;
+export function isFirstFolder(known: Member, { member }: IdentityAsk): boolean {
+  return member === NO_NODE ? known.storage === '' : (known.storage ?? '') === '' && member === known.node;
 }
 
 /**

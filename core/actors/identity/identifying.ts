@@ -24,7 +24,7 @@ import type { Turn } from '../turn.js';
 import { uniqueId } from '../unique-id.js';
 import { rosterOf } from '../views.js';
 import { exceptions, isSameCluster, newestRoster } from './clusters.js';
-import { enrol, isInUse, isOlderThanIds } from './enrolling.js';
+import { enrol, isFirstFolder, isInUse } from './enrolling.js';
 import { askSoon } from './peers.js';
 import {
   IDENTITY_RECORD,
@@ -190,7 +190,7 @@ function asked(turn: Turn, own: IdentityActor, state: Identity, from: NodeId, as
   const inUse =
     known !== undefined &&
     known.storage !== ask.storage &&
-    !isOlderThanIds(known, ask) &&
+    !isFirstFolder(known, ask) &&
     isInUse(turn, known.node);
   // The sender may know this node's identity.
   if (turn.isMuted) askSoon(turn, own, from);

@@ -6,6 +6,7 @@ import { describeIdentity } from '../../../core/actors/identity/status.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { defined } from '../../support/defined.js';
+import { change, order } from './member-changes.js';
 import { get, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
 const OPTIONS = { meta: true, checksIdentity: true, partitions: 2 };
@@ -118,6 +119,19 @@ describe('a new cluster', () => {
 
     expect(phases(cluster)).toEqual(['running']);
   });
+});
+
+it('a node that starts after it was added is not told that another process has its id', () => {
+  const cluster = startCluster(3, OPTIONS, [4]);
+  cluster.pass(3_000, without(4));
+  order(cluster, 1, change([4]), without(4));
+  const seen = new Set<string | undefined>();
+
+  for (const id of [1, 2, 3]) cluster.ask(id, 9, hostRequest({ type: 'ReportProcess', node: nodeId(4) }));
+  cluster.pass(3_000, () => (seen.add(phaseOf(cluster, 4)), true));
+
+  expect(seen).toContain('running');
+  expect(seen).not.toContain('refused');
 });
 
 describe('a founder that listens first', () => {
