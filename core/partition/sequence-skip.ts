@@ -19,8 +19,8 @@ import { COUNTS_PER_MS } from './start-floors.js';
 export const DEFAULT_SKIP = 1_000_000;
 /** Even thousands of such skips keep a sequence below 2^53. */
 export const MAX_SKIP = 1e12;
-/** The skips of 100 years. */
-const WIDE_ROOM = COUNTS_PER_MS * 100 * 365 * 86_400_000;
+/** The skips of 25 years. */
+const WIDE_ROOM = COUNTS_PER_MS * 25 * 365 * 86_400_000;
 
 /** Why the operator must choose the skip; undefined if this sequence can skip for its age, or has no values left. */
 export function whyNeedsSkip({ record }: SequenceEntry): string | undefined {

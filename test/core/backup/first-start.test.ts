@@ -215,7 +215,7 @@ describe('a sequence', () => {
     expect(nextOf(cluster) - first).toBeLessThanOrEqual(cluster.node(1).options.sequenceBlockSize);
   });
 
-  it.each([{ maxValue: 2 ** 31 - 1 }, { increment: 10 }])(
+  it.each([{ maxValue: 2 ** 31 - 1 }, { increment: 12 }])(
     'with %o needs a skip from the operator',
     (narrow) => {
       const records = [sequence(narrow)];
