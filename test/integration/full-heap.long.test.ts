@@ -9,7 +9,8 @@ import { createClient } from '../../runtime-node/client/index.js';
 import { createRealCluster, MAIN, UNHURRIED_FLAGS } from './real-cluster.js';
 
 const PATIENT = { timeout: 180_000, interval: 500 };
-const keyOf = (n: number) => `k/${String(n).padStart(6, '0')}/${'x'.repeat(900)}`;
+/** A deleted key keeps its name in the cache. With longer names, the deletions might not free the tenth that ends a full heap. */
+const keyOf = (n: number) => `k/${String(n).padStart(6, '0')}/${'x'.repeat(300)}`;
 const together = (work: () => Promise<void>) => Promise.all(Array.from({ length: 64 }, work));
 
 it.each([
