@@ -190,6 +190,17 @@ describe('a second cancel', () => {
     expect([run.ask({ cancel: '' }), run.ask({ cancel: '' })]).toEqual(['', '']);
   });
 
+  it('gives a warning while one with `again` waits for a clean-up', () => {
+    const run = started(polling(1));
+    run.ask({ cancel: 'first' });
+    run.ask({ cancel: 'second', again: true });
+    run.ask({ cancel: 'third', again: true });
+
+    run.ask({ cancel: 'fourth' });
+
+    expect(run.record.warning).toMatch(/was cancelled before, and is now at step 2/);
+  });
+
   it('has a limit', () => {
     const run = started(polling(Infinity));
     for (let count = 0; count < MAX_CANCELS; count += 1)

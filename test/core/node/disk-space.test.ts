@@ -107,3 +107,28 @@ it('a small disk is not refused for a threshold that was made for large ones', (
 
   expect(ask(node, set('k', 'v'))?.code).toBe(KeyValueCode.set);
 });
+
+it('a late copy of a forwarded write that was refused has no effect, although there is room again', () => {
+  const cluster = startReadyCluster(3, { partitions: 1, minFreeDiskBytes: 256 * MIB });
+  const leader = cluster.leader().id;
+  const follower = (leader % 3) + 1;
+  const tellFree = (mib: number): void => {
+    cluster.ask(leader, (token += 1), {
+      admin: { type: 'ReportSpace', freeBytes: mib * MIB, totalBytes: 10_000 * MIB },
+    });
+    cluster.settle();
+  };
+  tellFree(10);
+  cluster.ask(follower, 1, set('k', 'v'));
+  const copies = [...cluster.network];
+  cluster.settle();
+  expect(cluster.node(follower).answers.get(1)?.reason).toContain('minFreeDiskBytes');
+
+  tellFree(5_000);
+  cluster.network.push(...copies);
+  cluster.settle();
+  cluster.ask(leader, 2, get('k'));
+  cluster.settle();
+
+  expect(cluster.node(leader).answers.get(2)?.code).toBe(KeyValueCode.doesNotExist);
+});

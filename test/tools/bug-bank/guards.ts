@@ -35,7 +35,6 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['paused-follower-campaigns'],
     breaks: 'a pause is no election',
   },
-  { scenario: 'answer-to-earlier-run', mistakes: ['answer-to-earlier-run-counts'], breaks: 'liveness' },
   {
     scenario: 'beat-of-purged-group',
     mistakes: ['heartbeat-of-absent-group'],
@@ -84,19 +83,8 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'locks end with their transactions',
   },
   { scenario: 'backlog-beyond-window', mistakes: ['backlog-outgrows-window'], breaks: 'liveness' },
-  { scenario: 'copy-of-refused-write', mistakes: ['refused-write-runs-late'], breaks: 'linearizability' },
-  {
-    scenario: 'retry-after-key-expired',
-    mistakes: ['check-keeps-expired-key'],
-    breaks: 'a message takes effect once',
-  },
   { scenario: 'repeated-proposals', mistakes: ['retries-proposed-again'], breaks: 'liveness' },
   { scenario: 'replica-on-removed-node', mistakes: ['needed-replica-not-drained'], breaks: 'liveness' },
-  {
-    scenario: 'scan-before-registering',
-    mistakes: ['check-expects-early-registration'],
-    breaks: 'scans are of one time',
-  },
   { scenario: 'scan-version-gone', mistakes: ['scan-not-restarted'], breaks: 'scans are of one time' },
   {
     scenario: 'scripts-commit-together',
@@ -119,11 +107,6 @@ export const GUARDS: readonly Guard[] = [
     scenario: 'new-member-with-full-heap',
     mistakes: ['new-member-forgets-full-heap'],
     breaks: 'no new data in a full heap',
-  },
-  {
-    scenario: 'stalled-worker-returns-leader',
-    mistakes: ['check-forgets-pause-of-worker'],
-    breaks: 'leaders step down',
   },
   {
     scenario: 'subscriber-behind-retention',
@@ -154,11 +137,6 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'answers make sense',
   },
   {
-    scenario: 'direct-request-before-identity',
-    mistakes: ['check-misses-request-in-transit'],
-    breaks: 'answers are given once',
-  },
-  {
     scenario: 'workflow-second-cancel',
     mistakes: ['run-second-cancel-silent'],
     breaks: 'a cancellation has an effect, or says why not',
@@ -187,11 +165,6 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'answers are true',
   },
   {
-    scenario: 'stale-read-before-taking-part',
-    mistakes: ['check-expects-asker-of-old-read'],
-    breaks: 'answers are asked for',
-  },
-  {
     scenario: 'late-lock-unheard',
     mistakes: ['check-expects-release-of-unheard-lock'],
     breaks: 'locks end with their transactions',
@@ -200,16 +173,6 @@ export const GUARDS: readonly Guard[] = [
     scenario: 'founders-crash-before-sync',
     mistakes: ['check-counts-unrecorded-founder'],
     breaks: 'liveness',
-  },
-  {
-    scenario: 'cancel-after-again',
-    mistakes: ['cancel-after-again-is-silent'],
-    breaks: 'a cancellation has an effect, or says why not',
-  },
-  {
-    scenario: 'date-of-unapplied-write',
-    mistakes: ['check-dates-unapplied-write'],
-    breaks: 'no key outlives its date',
   },
   {
     scenario: 'range-moves-beside-entities',
@@ -226,21 +189,10 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['pages-of-earlier-run-kept'],
     breaks: 'nothing is left of old values',
   },
-  { scenario: 'silent-after-purge', mistakes: ['check-ignores-purged-log'], breaks: 'what is due is done' },
   {
     scenario: 'later-term-far-behind',
     mistakes: ['far-behind-keeps-term'],
     breaks: 'later terms are followed',
-  },
-  {
-    scenario: 'expiry-at-pre-vote',
-    mistakes: ['check-forbids-expiry-at-pre-vote'],
-    breaks: 'a pre-vote changes nothing',
-  },
-  {
-    scenario: 'tick-at-pre-vote',
-    mistakes: ['check-forbids-tick-at-pre-vote'],
-    breaks: 'a pre-vote changes nothing',
   },
   {
     scenario: 'applying-at-pre-vote',

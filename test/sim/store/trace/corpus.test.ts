@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { parseScenario, parseTrace, run, runSystem, type KeyValueScenario } from '../../../../sim/index.js';
 import { keyValueRules } from '../../../../sim/store/schema.js';
 import type { EntityScenario } from '../../../../sim/store/entities/scenario.js';
+import { FALSE_ALARMS } from '../../../tools/bug-bank/bugs.js';
 import { fileOfScenario, GUARDS, mutantOf, SCENARIO_FOLDER } from '../../../tools/bug-bank/guards.js';
 import { runScenario } from '../../../tools/bug-bank/run-scenario.js';
 import { system as workflows } from '../../../tools/bug-bank/workflow-system.js';
@@ -37,6 +38,12 @@ describe('the folder of traces', () => {
       [...new Set(GUARDS.map(({ scenario }) => `${scenario}.json`))].sort(),
     );
     expect(() => GUARDS.map(mutantOf)).not.toThrow();
+  });
+
+  it('has a scenario for each false alarm of the bank', () => {
+    const guarded = GUARDS.flatMap(({ mistakes }) => mistakes);
+
+    expect(FALSE_ALARMS.map(({ id }) => id).filter((id) => !guarded.includes(id))).toEqual([]);
   });
 });
 
