@@ -268,7 +268,7 @@ describe.each([
 
   it('the operator must give the skip if a sequence has few values', () => {
     expect(planOf({}).report).toMatchObject({
-      sequences: [],
+      sequences: [{ name: 'wide' }],
       needsSkip: expect.stringContaining('"small" has 5 values'),
     });
     expect(planOf({ skip: 1 }).report).not.toHaveProperty('needsSkip');

@@ -104,7 +104,7 @@ describe('a command tells its outcome, and by its exit code too', () => {
     ['range a', { ...ROWS, hasMore: true, nextCursor: 'abc' }, 0, /more: --cursor abc/],
     [
       'lock r 500',
-      { type: 0, fencingToken: 4 },
+      { type: 0, isClaimed: true, fencingToken: 4 },
       0,
       /locked "r" for 500 ms, owner [0-9a-f]{32}, fencing token 4/,
     ],
@@ -199,7 +199,7 @@ describe('--json prints one object', () => {
     ['range a', ROWS, { outcome: 'got', cursor: null }],
     [
       'lock r 60000 --owner me',
-      { type: 0, fencingToken: 4, grantedMs: 60_000 },
+      { type: 0, isClaimed: true, fencingToken: 4, grantedMs: 60_000 },
       { outcome: 'locked', owner: 'me', fencingToken: 4 },
     ],
     ['get-lock r', LOCK, { outcome: 'got', owner: 'me', ownerBase64: 'bWU=', fencingToken: 4 }],
