@@ -43,6 +43,8 @@ async function logInDatabase(folder: string): Promise<readonly string[]> {
 async function statesOfConversion(folder: string): Promise<readonly string[]> {
   const copies = await temporaryFolder();
   const states: string[] = [];
+  // A module that is first loaded during the conversion keeps the spies, and later test files call it.
+  let isConverting = true;
   function keep(): void {
     states.push(join(copies, `${states.length}`));
     cpSync(folder, states.at(-1) as string, { recursive: true });
@@ -52,7 +54,7 @@ async function statesOfConversion(folder: string): Promise<readonly string[]> {
     const original = methods[method] as (typeof methods)[string];
     vi.spyOn(methods, method).mockImplementation(async function (this: unknown, ...args) {
       const result = await original.apply(this, args);
-      keep();
+      if (isConverting) keep();
       return result;
     });
   }
@@ -73,6 +75,7 @@ async function statesOfConversion(folder: string): Promise<readonly string[]> {
   try {
     await convert(folder, database);
   } finally {
+    isConverting = false;
     vi.restoreAllMocks();
     syncBuiltinESMExports();
   }
