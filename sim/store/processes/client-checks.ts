@@ -23,7 +23,7 @@ export type ClientFact =
    * A call has succeeded. The simulator may inject a fault at a fact that has a `type`. This one has none, because the arrival of
    * the call's answer is such an occasion already.
    */
-  | { readonly type?: undefined; readonly done: keyof Calls | 'series' | 'mirror' }
+  | { readonly type?: undefined; readonly done: keyof Calls | 'series' | 'mirror' | typeof DEPENDENCY }
   | MirrorFact
   /** The signal of a lock's handle is not aborted. */
   | { readonly type: 'holds'; readonly lock: string; readonly owner: string; readonly token: number }
@@ -59,12 +59,13 @@ export const LEASE_MS = 1_000;
 /** Each of these must succeed after the faults. */
 const KINDS = ['register', 'transaction', 'lock', 'listing', 'series', 'watch'] as const;
 const GRANT = 'acquisition of the shared lock';
+export const DEPENDENCY = 'transaction that reads the write of another';
 
 /** @param clients the first of them has the mirrors. */
 export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
   const open = new Set(clients.flatMap((client) => KINDS.map((kind) => `${kind} of ${client}`)));
-  // The history of a lock that nobody got cannot be judged.
-  open.add(GRANT);
+  // The history of a lock that nobody got cannot be judged, nor one of transactions that never met.
+  open.add(GRANT).add(DEPENDENCY);
   open.add(`mirror of ${clients[0]}`);
   /** By client and key: the last revision that its present watch has delivered. */
   const seen = new Map<string, Map<string, number>>();
@@ -80,6 +81,7 @@ export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
       switch (fact.type) {
         case undefined:
           if ('mirror' in fact) return checkMirror(fact, process);
+          if (fact.done === DEPENDENCY) open.delete(DEPENDENCY);
           if (isCalm) open.delete(`${fact.done} of ${process}`);
           return undefined;
         case 'holds': {

@@ -1,6 +1,7 @@
 /** A simulated client's use of keys that all clients share: registers, a watch on them, and transactions. */
 
 import type { MicroOperation } from '../../../../sim/check/isolation/history.js';
+import { DEPENDENCY } from '../../../../sim/store/processes/client-checks.js';
 import type { SetOptions } from '../../client/key-options.js';
 import { call, client, tell, unlessExpected } from './caller.js';
 import { below, unique } from './chance.js';
@@ -41,7 +42,7 @@ export async function transact(): Promise<void> {
   const appends = LISTS.toSpliced(below(LISTS.length), 1).map(
     (key) => ({ type: 'append', key, value: unique() }) as const,
   );
-  await call('transaction', '', appends, () =>
+  const committed = await call('transaction', '', appends, () =>
     client.transaction(
       async (session) => {
         const done: MicroOperation[] = [];
@@ -55,6 +56,8 @@ export async function transact(): Promise<void> {
       { locking: below(2) === 0 ? 'optimistic' : 'pessimistic', attempts: 3 },
     ),
   );
+  if (committed?.some((step) => step.type === 'list' && step.values?.length !== 0) === true)
+    tell({ done: DEPENDENCY });
 }
 
 export async function watch(): Promise<void> {
