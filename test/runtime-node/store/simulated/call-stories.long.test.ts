@@ -13,7 +13,7 @@ async function storyOf(calls: string): Promise<string> {
   const user = await folder.program(
     `import { createClient } from ${JSON.stringify(join(ROOT, 'dist/runtime-node/client/index.js'))};
     const client = createClient({ endpoints: ['http://node1:2070'] });
-    await sleep(3_000); ${calls}; note({ type: 'done' });`,
+    await sleep(5_000); ${calls}; note({ type: 'done' });`,
     { env: { TOKEN: process.env['STORY_TOKEN'] ?? '' } },
   );
   const system = defineProcesses({

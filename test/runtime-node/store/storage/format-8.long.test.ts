@@ -43,5 +43,5 @@ it('opens completely, and its state moves from LevelDB to files', async () => {
   const database = new Level(folder);
   expect(await database.keys({ gte: 'data/', lt: 'data0' }).all()).toEqual([]);
   await database.close();
-  expect((await identityOf(folder)).format).toBe(16);
+  expect((await identityOf(folder)).format).toBe(17);
 });
