@@ -7,7 +7,8 @@ import { foundingIdentity } from '../../../core/backup/founding.js';
 import type { BackupRecord } from '../../../core/backup/records.js';
 import { planRestore, type RestoreChoices } from '../../../core/backup/restore-plan.js';
 import { restoreChain } from '../../../core/backup/restore.js';
-import { LockCode, nodeId, type ClientAnswer, type Operation } from '../../../core/index.js';
+import { KeyValueCode, LockCode, nodeId, type ClientAnswer, type Operation } from '../../../core/index.js';
+import { groupMessagesOf } from '../../../core/messages/group-messages.js';
 import { NOTHING_REMOVED } from '../../../core/partition/dead/removed.js';
 import type { SequenceRecord } from '../../../core/operations/sequence-command.js';
 import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
@@ -15,7 +16,7 @@ import { applyWrite } from '../../../sim/world/disk.js';
 import { defined } from '../../support/defined.js';
 import { long } from '../../support/tiers.js';
 import { call } from '../node/operations.js';
-import { groupOf, startCluster, type TestCluster } from '../node/support.js';
+import { groupOf, revisionOf, startCluster, type InFlight, type TestCluster } from '../node/support.js';
 import { addBackup, keyRecords, refusalOf, stamp, version } from './made-up.js';
 
 const CREATED_MS = 1_700_000_000_000;
@@ -87,7 +88,7 @@ function restored({
   return cluster;
 }
 
-let tokens = 0;
+let tokens = 1;
 
 function answer(cluster: TestCluster, operation: Operation): ClientAnswer {
   const token = (tokens += 1);
@@ -201,6 +202,29 @@ it('a waiter gets a lock after the wait of the restore, also if the inherited le
   expect(answer(cluster, waiter)).toMatchObject({ code: LockCode.busy });
   cluster.pass(3_000);
   expect(tokenOf(cluster, waiter)).toBeGreaterThan(7);
+});
+
+it('a script that arrives before the start time tells the revision that its write gets', () => {
+  const cluster = restored({ startMs: CREATED_MS + DAY });
+  const withoutMeta = ({ message }: InFlight): boolean =>
+    groupMessagesOf(message).every(({ group }) => group !== 0);
+  while (cluster.ids.every((id) => cluster.node(id).group(1).role !== 'leader'))
+    cluster.pass(10, withoutMeta);
+  const leader = cluster.leader();
+  const script = new TextEncoder().encode('let old = get b set b "x" let now = get b return rev(now)');
+
+  cluster.ask(leader.id, 1, {
+    transaction: { type: 'RunScript', script, parameters: [], priority: 'normal' },
+  });
+  cluster.pass(5_000);
+
+  const stored = answer(cluster, { type: 'Get', key: 'b' });
+  expect(stored).toMatchObject({ code: KeyValueCode.got });
+  expect(
+    JSON.stringify(leader.said.get(1), (_, value: unknown) =>
+      value instanceof Uint8Array ? new TextDecoder().decode(value) : value,
+    ),
+  ).toContain(`"${revisionOf(stored)}"`);
 });
 
 describe('a sequence', () => {

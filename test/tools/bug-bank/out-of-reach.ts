@@ -7,6 +7,7 @@ export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'other-cluster-addressed',
   'new-process-trusted',
   'founder-does-not-listen',
+  'script-guesses-before-start',
   'answer-to-earlier-run-counts',
   'refused-write-runs-late',
   'cancel-after-again-is-silent',

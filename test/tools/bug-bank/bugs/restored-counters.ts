@@ -61,6 +61,11 @@ export const RESTORED_COUNTERS: readonly Bug[] = [
     edit('core/backup/restore-plan.ts', 'noted?.nodes?.includes(node) === true', 'node < 0'),
   ),
   bug(
+    'script-guesses-before-start',
+    'a script guesses on a restored replica that has no first revision yet, and tells a revision that is too low',
+    edit('core/actors/scripts/guessing.ts', 'if (awaitsStart(replica)) return undefined;', ''),
+  ),
+  bug(
     'log-replayed-with-own-window',
     'a node applies its log with its own retryWindow, and not with that of the log',
     edit(
