@@ -31,7 +31,7 @@ const RUNS: readonly (readonly [profile: string, seed: number, every: number])[]
   ['cold-transactions', 5, 26],
   ['cold-keys', 8, 13],
   ['membership', 9, 26],
-  ['losses', 29, 13],
+  ['losses', 42, 13],
   ['range-transactions', 1, 53],
   ['placement', 1, 53],
 ];
