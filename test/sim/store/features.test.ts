@@ -12,7 +12,10 @@ type Options = Readonly<Record<string, unknown>>;
 
 const SERVED: Options = {
   ...withDefaultTuning(
-    serverOptionsOf({ node: 1, partitions: 8, peers: new Map(), memoryBytes: 2 ** 32 } as never, [1]),
+    serverOptionsOf(
+      { node: 1, partitions: 8, peers: new Map(), peerAddress: { port: 0 }, memoryBytes: 2 ** 32 } as never,
+      [1],
+    ),
   ),
 };
 

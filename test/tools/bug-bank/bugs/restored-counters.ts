@@ -63,7 +63,11 @@ export const RESTORED_COUNTERS: readonly Bug[] = [
   bug(
     'script-guesses-before-start',
     'a script guesses on a restored replica that has no first revision yet, and tells a revision that is too low',
-    edit('core/actors/scripts/guessing.ts', 'if (awaitsStart(replica)) return undefined;', ''),
+    edit(
+      'core/actors/scripts/guessing.ts',
+      'if (partition.parameters?.awaitsStart === true) return undefined;',
+      '',
+    ),
   ),
   bug(
     'log-replayed-with-own-window',
