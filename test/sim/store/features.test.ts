@@ -13,7 +13,13 @@ type Options = Readonly<Record<string, unknown>>;
 const SERVED: Options = {
   ...withDefaultTuning(
     serverOptionsOf(
-      { node: 1, partitions: 8, peers: new Map(), peerAddress: { port: 0 }, memoryBytes: 2 ** 32 } as never,
+      {
+        node: 1,
+        partitions: 8,
+        peers: new Map(),
+        peerAddress: { host: '127.0.0.1', port: 0 },
+        memoryBytes: 2 ** 32,
+      } as never,
       [1],
     ),
   ),
