@@ -9,8 +9,8 @@
 import { nodesInWords } from '../machine/listed.js';
 
 /**
- * Flags can come back with an empty folder, which cannot refuse them. So a founder that has nobody to ask, or that need not hear from
- * all, first listens for this long. The members of a running cluster try to connect twice a second.
+ * A node with an empty folder cannot tell that its flags are outdated. So it listens for this long before it creates a cluster alone,
+ * or without some founders. The members of a running cluster try to connect twice a second.
  */
 export const FOUNDING_WAIT_MS = 2_000;
 

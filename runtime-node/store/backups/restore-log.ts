@@ -37,7 +37,7 @@ export async function addNote(
   } catch (error) {
     if (!(error instanceof BackupError) || error.outcome === 'Cancelled') throw error;
     const result =
-      'Give the next restore a new --restore-token, and a --skip that includes that of this one, if it has those flags';
+      'The next restore will not know of this one. Do not reuse a --restore-token, and add this skip to any later --skip';
     return [`this restore could not be noted, because ${error.message}. ${result}`];
   }
 }

@@ -37,9 +37,9 @@ export interface BackupService extends BackupJobs {
   around(machine: NodeMachine): NodeMachine;
 }
 
-/** The requests reject with `BackupError`. Ids are GUIDs in lower case. */
 type CounterChoices = Pick<RestoreRequest, 'lockWaitMs' | 'skip'>;
 
+/** The requests reject with `BackupError`. Ids are GUIDs in lower case. */
 export interface BackupJobs {
   /** Reads the catalog, so that the time of the last backup survives a restart, and wrong settings show before the first backup. */
   started(): void;
